@@ -13,15 +13,15 @@ pub(crate) fn advice(project: &Project, outcome: &RunOutcome) -> Option<String> 
     };
     let has_own_input = !request.data.is_empty() || request.with.is_some() || request.is_sweep();
     let has_own_seeds = request.seed.is_some() || request.replicates.is_some();
-    let model = &paper.manifest;
-    if !request.until_decided || has_own_input || has_own_seeds || model.has_leaderboard() {
+    let manifest = &paper.manifest;
+    if !request.until_decided || has_own_input || has_own_seeds || manifest.has_leaderboard() {
         return None;
     }
 
     let original = project.load_whole(paper.paper.slug).ok()?.manifest;
 
     let mut edits = Vec::new();
-    for spec in &model.experiments {
+    for spec in &manifest.experiments {
         let name = &spec.name;
         let before = |size| {
             original
@@ -35,16 +35,16 @@ pub(crate) fn advice(project: &Project, outcome: &RunOutcome) -> Option<String> 
                 _ => before(size),
             })];
             if original.looks(name) == 1 {
-                keys.insert(0, format!("`looks = {}`", model.looks(name)));
+                keys.insert(0, format!("`looks = {}`", manifest.looks(name)));
             }
             edits.push(format!("{} in the experiment `{name}`", keys.join(" and ")));
         }
     }
 
     let edits = (!edits.is_empty()).then(|| edits.join(", and "))?;
-    let text = if model.study().is_some() {
+    let text = if manifest.study().is_some() {
         "The study's own page keeps its earlier seeds. To publish this result, quote the report above.".to_owned()
-    } else if model
+    } else if manifest
         .experiments
         .iter()
         .all(|spec| original.looks(&spec.name) > 1)

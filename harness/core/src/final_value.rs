@@ -53,12 +53,12 @@ pub struct Directions {
 
 impl Directions {
     /// Reads the directions that a manifest declares.
-    pub fn new(model: &Manifest, experiment: &str) -> Self {
+    pub fn new(manifest: &Manifest, experiment: &str) -> Self {
         // The direction of a study's metric may depend on the task.
-        let spec = model
+        let spec = manifest
             .experiment(experiment)
-            .filter(|_| model.study().is_none());
-        let fields = model.study().map(|study| study.metrics.clone());
+            .filter(|_| manifest.study().is_none());
+        let fields = manifest.study().map(|study| study.metrics.clone());
         Self {
             maximised: spec.map(|spec| spec.maximised.clone()).unwrap_or_default(),
             fields: fields.unwrap_or_default(),

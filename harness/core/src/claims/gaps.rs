@@ -38,7 +38,7 @@ impl<'a> Gaps<'a> {
             }
             Measured::Absent(reason) => {
                 if self.absent.is_empty() {
-                    self.deferral = Deferral::of(design.model, test, design.size);
+                    self.deferral = Deferral::of(design.manifest, test, design.size);
                 }
                 self.absent.push(reason.to_string());
             }

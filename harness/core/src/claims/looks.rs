@@ -67,25 +67,25 @@ pub fn next_look(manifest: &mut Manifest, findings: &[impl Borrow<Finding>]) -> 
 
 /// The design of a paper's experiments at one size: their looks and confirmations.
 pub(super) struct Design<'a> {
-    pub(super) model: &'a Manifest,
+    pub(super) manifest: &'a Manifest,
     pub(super) size: Size,
 }
 
 impl<'a> Design<'a> {
-    pub(super) const fn new(model: &'a Manifest, size: Size) -> Self {
-        Self { model, size }
+    pub(super) const fn new(manifest: &'a Manifest, size: Size) -> Self {
+        Self { manifest, size }
     }
 
     /// Returns whether new seeds may confirm a test's tuned settings. Looks add seeds in their own way.
     pub(super) fn confirms(&self, test: &Test) -> bool {
-        self.model.study().is_some_and(can_confirm)
+        self.manifest.study().is_some_and(can_confirm)
             && self.looks(test) == 1
             && self.size != Size::Smoke
     }
 
     /// Returns the number of looks that share a test's error rate.
     pub(super) fn looks(&self, test: &Test) -> u32 {
-        self.model.looks(&test.experiment)
+        self.manifest.looks(&test.experiment)
     }
 
     /// Returns how many of the `measured` replicates a test uses at a look, counted from 0.
@@ -104,7 +104,7 @@ impl<'a> Design<'a> {
     fn replicates_at_first_look(&self, test: &Test) -> Option<usize> {
         let size = self.size;
 
-        let experiment = self.model.experiment(&test.experiment)?;
+        let experiment = self.manifest.experiment(&test.experiment)?;
         Some(
             experiment
                 .looks?

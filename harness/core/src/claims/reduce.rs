@@ -96,7 +96,7 @@ pub(crate) fn number(
 
 /// Refuses a comparison that rounding errors would decide. An external program that declares no tolerance gets [`TINY`].
 pub(super) fn check_sides(
-    model: &Manifest,
+    manifest: &Manifest,
     test: &Test,
     runs: &[Labelled<'_>],
     against: &[Option<Vec<Labelled<'_>>>],
@@ -110,8 +110,8 @@ pub(super) fn check_sides(
     else {
         return Ok(());
     };
-    let declared = model.paper.native_arithmetic;
-    let default = if model.worker.is_some() { TINY } else { 0.0 };
+    let declared = manifest.paper.native_arithmetic;
+    let default = if manifest.worker.is_some() { TINY } else { 0.0 };
     let floor = declared.map_or(default, |tolerance| tolerance.absolute);
 
     let method = read_all(reading, runs)?.abs();

@@ -92,12 +92,12 @@ struct Lineage {
 impl Lineage {
     /// Returns the evidence of a single claim; `None` if the manifest has lost it.
     fn of_claim(
-        model: &Manifest,
+        manifest: &Manifest,
         id: &str,
         verdict: Verdict,
         has_failed_cell: bool,
     ) -> Option<Self> {
-        let claim = model.claim(id)?;
+        let claim = manifest.claim(id)?;
         let has_no_tests = claim.untested.is_some();
 
         let evidence = match verdict {
@@ -131,11 +131,11 @@ impl Lineage {
 
 /// Returns the evidence of each of a statement's claims; `None` if the manifest has lost one of them.
 fn lineages(
-    model: &Manifest,
+    manifest: &Manifest,
     statement: &Statement,
     findings: &[&Finding],
 ) -> Option<Vec<Lineage>> {
-    lineages_by(model, statement, |id| {
+    lineages_by(manifest, statement, |id| {
         let finding = findings.iter().find(|finding| finding.claim == id)?;
         Some((finding.verdict, finding.has_failed))
     })
@@ -143,7 +143,7 @@ fn lineages(
 
 /// Like [`lineages`], given each claim's verdict and whether one of its cells failed.
 fn lineages_by(
-    model: &Manifest,
+    manifest: &Manifest,
     statement: &Statement,
     outcome: impl Fn(&str) -> Option<(Verdict, bool)>,
 ) -> Option<Vec<Lineage>> {
@@ -152,7 +152,7 @@ fn lineages_by(
         let mut claims = Vec::new();
         for id in ids {
             let (verdict, has_failed_cell) = outcome(id).unwrap_or_default();
-            claims.push(Lineage::of_claim(model, id, verdict, has_failed_cell)?);
+            claims.push(Lineage::of_claim(manifest, id, verdict, has_failed_cell)?);
         }
         lineages.extend(claims.into_iter().reduce(Lineage::followed_by));
     }
@@ -170,12 +170,14 @@ fn verdict_of(lineages: &[Lineage]) -> Verdict {
 
 /// Returns a statement's evidence in the confirmation; `None` if claims that could change its verdict have not run.
 fn second_lineages(
-    model: &Manifest,
+    manifest: &Manifest,
     evidence: &Evidence,
     statement: &Statement,
 ) -> Option<Vec<Lineage>> {
     let second_run = &evidence.confirmation.as_ref()?.verdicts;
-    let mut lineages = lineages_by(model, statement, |id| Some((*second_run.get(id)?, false)))?;
+    let mut lineages = lineages_by(manifest, statement, |id| {
+        Some((*second_run.get(id)?, false))
+    })?;
     let count = lineages.len();
     lineages.retain(|lineage| lineage.newest != Support::NotRun);
     (lineages.len() == count || verdict_of(&lineages) == Verdict::NotReproduced).then_some(lineages)
@@ -245,7 +247,7 @@ fn quote_full_size(judged: &mut JudgedStatement, lineages: &[Lineage], full: &Fu
 
 /// Returns whether a statement has phrases in `measured`, and each needs a number that this run lacks.
 fn lacks_numbers(
-    model: &Manifest,
+    manifest: &Manifest,
     statement: &Statement,
     findings: &[&Finding],
     size: Size,
@@ -253,14 +255,19 @@ fn lacks_numbers(
     let phrases = &statement.measured;
     let has_complete_phrase = phrases.iter().any(|phrase| {
         phrase
-            .resolved(model)
+            .resolved(manifest)
             .quantities()
-            .all(|quantity| is_measured(model, quantity, findings, size))
+            .all(|quantity| is_measured(manifest, quantity, findings, size))
     });
     !phrases.is_empty() && !has_complete_phrase
 }
 
-fn is_measured(model: &Manifest, quantity: &Quantity, findings: &[&Finding], size: Size) -> bool {
+fn is_measured(
+    manifest: &Manifest,
+    quantity: &Quantity,
+    findings: &[&Finding],
+    size: Size,
+) -> bool {
     match quantity {
         Quantity::One | Quantity::Own => true,
         Quantity::Estimate { claim, test, group } => findings
@@ -274,7 +281,7 @@ fn is_measured(model: &Manifest, quantity: &Quantity, findings: &[&Finding], siz
             experiment,
             metric,
             point,
-        } => model.experiment(experiment).is_some_and(|spec| {
+        } => manifest.experiment(experiment).is_some_and(|spec| {
             // The value of an axis is known without a run.
             let is_axis = !spec.descriptions.contains_key(metric);
             let is_in_grid = grid::points(spec, size)
@@ -287,18 +294,18 @@ fn is_measured(model: &Manifest, quantity: &Quantity, findings: &[&Finding], siz
 
 /// Judges every statement. Returns none if the manifest was restricted to some of their claims.
 pub(super) fn judge(
-    model: &Manifest,
+    manifest: &Manifest,
     evidence: &Evidence,
     findings: &[&Finding],
     size: Size,
 ) -> Vec<JudgedStatement> {
     let mut results = Vec::new();
-    for (index, statement) in model.statements.iter().enumerate() {
-        let Some(lineages) = lineages(model, statement, findings) else {
+    for (index, statement) in manifest.statements.iter().enumerate() {
+        let Some(lineages) = lineages(manifest, statement, findings) else {
             return Vec::new();
         };
         let repeated = if size == Size::Paper {
-            second_lineages(model, evidence, statement)
+            second_lineages(manifest, evidence, statement)
         } else {
             None
         };
@@ -307,7 +314,7 @@ pub(super) fn judge(
         // The claims that a smaller size can run may be only side conditions of the statement.
         if size < Size::Paper
             && judged.verdict == Verdict::Reproduced
-            && lacks_numbers(model, statement, findings, size)
+            && lacks_numbers(manifest, statement, findings, size)
         {
             judged.verdict = Verdict::Untested;
             judged.is_partial = false;
@@ -336,13 +343,13 @@ impl Manifest {
 
 /// Describes a statement's opposite results at two sizes, if a test that both ran causes them.
 fn contradiction(
-    model: &Manifest,
+    manifest: &Manifest,
     statement: &Statement,
     quick: &[&Finding],
     full: &[&Finding],
 ) -> Option<String> {
-    let quick = lineages(model, statement, quick)?;
-    let full = lineages(model, statement, full)?;
+    let quick = lineages(manifest, statement, quick)?;
+    let full = lineages(manifest, statement, full)?;
     let quick_verdict = verdict_of(&quick);
     let full_verdict = verdict_of(&full);
 

@@ -40,20 +40,20 @@ pub(crate) fn context(project: &Project, paper: &LoadedPaper, size: Size) -> Res
 /// Like [`context`], for a report with these measurements.
 pub(crate) fn context_of(
     project: &Project,
-    model: &Manifest,
+    manifest: &Manifest,
     evidence: &Arc<Evidence>,
     size: Size,
     rows: &[Measurement],
 ) -> Result<Context> {
     let at_quick = match size {
-        Size::Paper => measurements(project, Size::Quick, &model.paper.slug)?,
+        Size::Paper => measurements(project, Size::Quick, &manifest.paper.slug)?,
         _ => Vec::new(),
     };
 
     // A table of other seeds is shown only beside the cells and numbers for which it was measured.
     let current = |size, rows: &[Measurement]| -> Result<_> {
-        let seeds = judged_seeds(project, model, size)?;
-        Ok(seeds.filter(|seeds| is_current(&seeds.cells, model, size, rows)))
+        let seeds = judged_seeds(project, manifest, size)?;
+        Ok(seeds.filter(|seeds| is_current(&seeds.cells, manifest, size, rows)))
     };
     let other_seeds = match current(size, rows)? {
         None if !at_quick.is_empty() => current(Size::Quick, &at_quick)?,
@@ -86,10 +86,10 @@ pub(crate) fn other_seeds(
 /// Returns the claims evaluated under other root seeds, if that was measured. The result is cached.
 pub(crate) fn judged_seeds(
     project: &Project,
-    model: &Manifest,
+    manifest: &Manifest,
     size: Size,
 ) -> Result<Option<Arc<JudgedSeeds>>> {
-    let key = (model.paper.slug.clone(), size);
+    let key = (manifest.paper.slug.clone(), size);
     let cache = || {
         let judged = project.judged_seeds.lock();
         judged.unwrap_or_else(PoisonError::into_inner)
@@ -98,7 +98,7 @@ pub(crate) fn judged_seeds(
         return Ok(judged.clone());
     }
     let table = Stability::read(&stability_table(project, size, &key.0))?;
-    let judged = table.map(|table| Arc::new(table.judge(model, size)));
+    let judged = table.map(|table| Arc::new(table.judge(manifest, size)));
     cache().insert(key, judged.clone());
     Ok(judged)
 }
@@ -121,13 +121,13 @@ pub(crate) fn measurements(project: &Project, size: Size, slug: &str) -> Result<
 
 /// Returns the cells that a report should have: the grid, and the confirmations that its measurements call for.
 pub(crate) fn expected_cells(
-    model: &Manifest,
+    manifest: &Manifest,
     size: Size,
     measurements: &[Measurement],
 ) -> Vec<Cell> {
-    let mut cells = grid::cells(model, size);
-    if model.runs_script() {
-        cells.extend(claims::confirmations(model, size, measurements));
+    let mut cells = grid::cells(manifest, size);
+    if manifest.runs_script() {
+        cells.extend(claims::confirmations(manifest, size, measurements));
     }
     cells.sort();
     cells

@@ -30,10 +30,10 @@ pub(crate) struct ReportPart<'a> {
 }
 
 /// Returns every part of a manifest's report.
-pub(crate) fn parts<'a>(model: &'a Manifest, size: Size) -> Vec<ReportPart<'a>> {
+pub(crate) fn parts<'a>(manifest: &'a Manifest, size: Size) -> Vec<ReportPart<'a>> {
     let mut parts = Vec::new();
-    for inputs in model.inputs(size) {
-        let experiment = model.experiment(&inputs.experiment);
+    for inputs in manifest.inputs(size) {
+        let experiment = manifest.experiment(&inputs.experiment);
         parts.push(ReportPart {
             name: PartName::Measurements((inputs.claim, inputs.test, inputs.group, inputs.control)),
             reduction: inputs.reduction,
@@ -42,10 +42,13 @@ pub(crate) fn parts<'a>(model: &'a Manifest, size: Size) -> Vec<ReportPart<'a>> 
         });
     }
 
-    for experiment in &model.experiments {
-        let directions = Directions::new(model, &experiment.name);
+    for experiment in &manifest.experiments {
+        let directions = Directions::new(manifest, &experiment.name);
         for figure in &experiment.figures {
-            let others = figure.with.iter().filter_map(|name| model.experiment(name));
+            let others = figure
+                .with
+                .iter()
+                .filter_map(|name| manifest.experiment(name));
             let sources = std::iter::once(experiment)
                 .chain(others)
                 .map(|source| (source, selected_points(source, &figure.select, size)));
@@ -62,7 +65,7 @@ pub(crate) fn parts<'a>(model: &'a Manifest, size: Size) -> Vec<ReportPart<'a>> 
                 maximised: maximised(&directions, &[&figure.y]),
                 sources: sources.collect(),
             };
-            parts.push(with_tuning(part, model, size, |tuning| {
+            parts.push(with_tuning(part, manifest, size, |tuning| {
                 tuning.free_in_figure(figure)
             }));
         }
@@ -78,14 +81,14 @@ pub(crate) fn parts<'a>(model: &'a Manifest, size: Size) -> Vec<ReportPart<'a>> 
                 maximised: maximised(&directions, &table.metrics),
                 sources: vec![(experiment, selected_points(experiment, &table.select, size))],
             };
-            parts.push(with_tuning(part, model, size, |tuning| {
+            parts.push(with_tuning(part, manifest, size, |tuning| {
                 tuning.free_in_selection(&table.select)
             }));
         }
 
-        if let Some(tuner) = Tuner::new(model, experiment, size) {
-            let pools = tuner.all_pools(&model.claims);
-            let metrics = tuner.reported_metrics(&model.claims);
+        if let Some(tuner) = Tuner::new(manifest, experiment, size) {
+            let pools = tuner.all_pools(&manifest.claims);
+            let metrics = tuner.reported_metrics(&manifest.claims);
             parts.push(ReportPart {
                 name: PartName::Table(tuner.table_name()),
                 reduction: metrics.join(" ") + &tuner.digest_text(&pools),
@@ -106,12 +109,12 @@ fn maximised(directions: &Directions, metrics: &[impl AsRef<str>]) -> Vec<String
 /// Extends the reduction of a figure or table by the tuning of each experiment that it reads.
 fn with_tuning<'a>(
     mut part: ReportPart<'a>,
-    model: &Manifest,
+    manifest: &Manifest,
     size: Size,
     free: impl Fn(&TuningSpec) -> Vec<String>,
 ) -> ReportPart<'a> {
     for (experiment, _) in &part.sources {
-        if let Some(tuning) = model.tuning(&experiment.name) {
+        if let Some(tuning) = manifest.tuning(&experiment.name) {
             part.reduction
                 .extend([tuning.digest_text(size), free(tuning).encoded()]);
         }

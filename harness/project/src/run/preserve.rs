@@ -21,16 +21,16 @@ use crate::text::count;
 impl Destination<'_> {
     /// Returns the folder of a paper's report. It is under `scratch` if failed or skipped cells would otherwise replace
     /// committed results.
-    pub(super) fn report_folder(&self, model: &Manifest, table: &RunTable) -> PathBuf {
+    pub(super) fn report_folder(&self, manifest: &Manifest, table: &RunTable) -> PathBuf {
         let project = self.project;
         let size = self.request.size;
-        let slug = &model.paper.slug;
+        let slug = &manifest.paper.slug;
         let folder = self.folder.join(slug);
 
         let runs = table.runs();
         let incomplete = runs.iter().filter(|run| !has_result(&run.outcome)).count();
         // A gap in a user's table is part of its data.
-        let is_table = model.has_imported_runs() && incomplete < runs.len();
+        let is_table = manifest.has_imported_runs() && incomplete < runs.len();
         let own = project.own_reports(size);
         let is_own = self.folder == own || is_same_file(&self.folder, &own);
         if incomplete == 0 || is_table || !is_own {

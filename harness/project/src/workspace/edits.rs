@@ -10,9 +10,9 @@ use super::{Project, git};
 const SHARED_CODE: [&str; 3] = ["harness/cell", "harness/numerics", "harness/kits"];
 
 /// Returns the edited sources and manifest files, sorted.
-pub(crate) fn of_paper(project: &Project, model: &Manifest) -> Vec<String> {
-    let mut paths = of_code(project, model, []);
-    paths.extend(of_manifest(project, &model.paper.slug));
+pub(crate) fn of_paper(project: &Project, manifest: &Manifest) -> Vec<String> {
+    let mut paths = of_code(project, manifest, []);
+    paths.extend(of_manifest(project, &manifest.paper.slug));
     paths.sort();
     paths.dedup();
     paths
@@ -26,11 +26,11 @@ pub(crate) fn of_manifest(project: &Project, slug: &str) -> Vec<String> {
 /// Returns the edited sources. Those of a study include the files that its command names, and the `tracked` ones.
 pub(crate) fn of_code<'a>(
     project: &Project,
-    model: &'a Manifest,
+    manifest: &'a Manifest,
     tracked: impl IntoIterator<Item = &'a String>,
 ) -> Vec<String> {
-    let mut folder = folder(project, &model.paper.slug);
-    let Some(worker) = &model.worker else {
+    let mut folder = folder(project, &manifest.paper.slug);
+    let Some(worker) = &manifest.worker else {
         let mut patterns = vec![folder.join("**")];
         patterns.extend(SHARED_CODE.map(PathBuf::from));
         return edited(
@@ -41,7 +41,7 @@ pub(crate) fn of_code<'a>(
     };
 
     let mut patterns = Vec::new();
-    if let Some(study) = model.study() {
+    if let Some(study) = manifest.study() {
         folder.push(&study.folder);
         patterns.extend(
             study

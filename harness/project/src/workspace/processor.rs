@@ -7,7 +7,7 @@ use crate::workspace::provenance::cpu_level;
 /// Returns the processor's name and instruction set level, with a digest that separates models of the same name and C
 /// libraries that round differently.
 pub(crate) fn processor() -> String {
-    let (name, signature) = model();
+    let (name, signature) = manifest();
     let mut hasher = blake3::Hasher::new();
     hasher.update(&signature.to_le_bytes());
     hasher.update(&c_library().to_le_bytes());
@@ -20,7 +20,7 @@ pub(crate) fn processor() -> String {
 
 /// Asks the processor itself, since `/proc/cpuinfo` describes the host of an emulator.
 #[cfg(target_arch = "x86_64")]
-fn model() -> (String, u32) {
+fn manifest() -> (String, u32) {
     use std::arch::x86_64::__cpuid;
 
     let leaves = (0x8000_0002..=0x8000_0004).map(__cpuid);
@@ -33,7 +33,7 @@ fn model() -> (String, u32) {
 }
 
 #[cfg(not(target_arch = "x86_64"))]
-fn model() -> (String, u32) {
+fn manifest() -> (String, u32) {
     (crate::workspace::provenance::cpu(), 0)
 }
 

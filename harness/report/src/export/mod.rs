@@ -175,13 +175,13 @@ fn claim_tables(results: &Results<'_>) -> [(&'static str, DataFrame); 2] {
 }
 
 /// Returns a paper's grids, with the settings that an experiment, a study's claims or `[own-data]` have tuned.
-fn grids<'a>(model: &'a Manifest, size: Size, table: &RunTable) -> runs::Grids<'a> {
-    let mut grids = runs::Grids::new(model, size);
-    grids.real_axes.clone_from(&model.real_axes);
-    let own_data = Comparison::new(model, size, table);
+fn grids<'a>(manifest: &'a Manifest, size: Size, table: &RunTable) -> runs::Grids<'a> {
+    let mut grids = runs::Grids::new(manifest, size);
+    grids.real_axes.clone_from(&manifest.real_axes);
+    let own_data = Comparison::new(manifest, size, table);
 
-    for spec in &model.experiments {
-        let winners = if let Some(tuner) = Tuner::new(model, spec, size) {
+    for spec in &manifest.experiments {
+        let winners = if let Some(tuner) = Tuner::new(manifest, spec, size) {
             tuner.chosen(&grid::points(spec, size), &tuner.spec.axes, table)
         } else if let Some(own_data) = own_data.as_ref().filter(|it| it.spec.name == spec.name) {
             let groups = own_data.groups.iter();
@@ -189,8 +189,8 @@ fn grids<'a>(model: &'a Manifest, size: Size, table: &RunTable) -> runs::Grids<'
                 .flat_map(Group::entries)
                 .map(|it| it.point.clone())
                 .collect()
-        } else if model.tunes_one_line() {
-            unrejected(model, size, spec, table)
+        } else if manifest.tunes_one_line() {
+            unrejected(manifest, size, spec, table)
         } else {
             continue;
         };
@@ -200,11 +200,16 @@ fn grids<'a>(model: &'a Manifest, size: Size, table: &RunTable) -> runs::Grids<'
 }
 
 /// Returns the grid points of a study, without the candidates that the tuning of no claim has chosen.
-fn unrejected(model: &Manifest, size: Size, spec: &ExperimentSpec, table: &RunTable) -> Vec<Axes> {
-    let measurements = measure(model, &[], size, table);
-    let chosen = tuned_settings(model, size, &measurements);
-    let claims = model.claims.iter();
-    let parts = claims.flat_map(|claim| tuned_parts(model, size, claim, &measurements));
+fn unrejected(
+    manifest: &Manifest,
+    size: Size,
+    spec: &ExperimentSpec,
+    table: &RunTable,
+) -> Vec<Axes> {
+    let measurements = measure(manifest, &[], size, table);
+    let chosen = tuned_settings(manifest, size, &measurements);
+    let claims = manifest.claims.iter();
+    let parts = claims.flat_map(|claim| tuned_parts(manifest, size, claim, &measurements));
     let sides = parts.flat_map(|part| part.tasks).flatten();
     let candidates: BTreeSet<Axes> = sides
         .flat_map(|it| it.settings)
@@ -212,7 +217,7 @@ fn unrejected(model: &Manifest, size: Size, spec: &ExperimentSpec, table: &RunTa
         .collect();
 
     // A setting has all folds.
-    let fold = model.study().and_then(|study| study.fold_axis());
+    let fold = manifest.study().and_then(|study| study.fold_axis());
     let fold = Vec::from_iter(fold.map(|axis| axis.name.clone()));
     let mut points = grid::points(spec, size);
     points.retain(|point| {
@@ -259,10 +264,10 @@ fn junit(results: &Results<'_>) -> Result<String, ReportError> {
 pub fn write_runs_parquet(
     folder: &Path,
     runs: &RunTable,
-    model: &Manifest,
+    manifest: &Manifest,
     size: Size,
 ) -> Result<(), ReportError> {
-    let grids = grids(model, size, runs);
+    let grids = grids(manifest, size, runs);
     for (name, bytes) in runs::as_parquet(runs, Some(&grids))? {
         write_atomically(&folder.join(name), &bytes)?;
     }

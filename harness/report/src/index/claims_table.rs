@@ -14,7 +14,7 @@ use crate::page::text::criterion;
 use crate::tuning::Check;
 
 struct Row<'a> {
-    model: &'a Manifest,
+    manifest: &'a Manifest,
     size: Size,
     claim: &'a Claim,
     verdict: &'static str,
@@ -35,18 +35,18 @@ impl PaperList<'_> {
     pub fn claims_table(&self) -> Result<Vec<u8>, ReportError> {
         let mut rows = Vec::new();
         for entry in self.papers {
-            let model = entry.manifest;
+            let manifest = entry.manifest;
             let Some(results) = entry.results.values().next_back() else {
                 continue;
             };
-            let check = Check::new(model, results.size, &results.report, &results.claims);
+            let check = Check::new(manifest, results.size, &results.report, &results.claims);
             for (claim, finding) in results.judged() {
                 let warnings = check.of_claim(claim, finding).into_iter();
                 let lead = finding
                     .deciding(claim)
                     .filter(|part| !part.estimate.is_nan());
                 rows.push(Row {
-                    model,
+                    manifest,
                     size: results.size,
                     claim,
                     verdict: finding.verdict.name(),
@@ -59,7 +59,7 @@ impl PaperList<'_> {
         }
 
         let frame = FrameBuilder::new(&rows)
-            .text("paper", |row| row.model.paper.slug.as_str())
+            .text("paper", |row| row.manifest.paper.slug.as_str())
             .text("size", |row| row.size.name())
             .text("claim", |row| row.claim.id.as_str())
             .text("kind", |row| row.claim.kind.name())

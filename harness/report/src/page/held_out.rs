@@ -10,8 +10,11 @@ use crate::held_out::{Entry, SAME_SETTING, Summary, measured_and_criterion, sett
 use crate::templates::{escape_literal, escape_markdown, escape_outside_code};
 
 /// Returns the template data of all problems; every text is Markdown.
-pub(super) fn held_out_view(model: &Manifest, summary: &Summary) -> Value {
-    let problems = summary.entries.iter().map(|entry| entry_view(model, entry));
+pub(super) fn held_out_view(manifest: &Manifest, summary: &Summary) -> Value {
+    let problems = summary
+        .entries
+        .iter()
+        .map(|entry| entry_view(manifest, entry));
     context! {
         sentences => summary.sentences(escape_literal),
         has_runs => summary.entries.iter().any(|entry| !entry.runs.is_empty()),
@@ -20,7 +23,7 @@ pub(super) fn held_out_view(model: &Manifest, summary: &Summary) -> Value {
     }
 }
 
-fn entry_view(model: &Manifest, entry: &Entry) -> Value {
+fn entry_view(manifest: &Manifest, entry: &Entry) -> Value {
     let runs = if entry.is_current() {
         &entry.runs[..]
     } else {
@@ -43,16 +46,16 @@ fn entry_view(model: &Manifest, entry: &Entry) -> Value {
             0 => "First run".to_owned(),
             _ => format!("Run {}", index + 1),
         };
-        tests.extend(run_view(model, &runs[index], &label));
+        tests.extend(run_view(manifest, &runs[index], &label));
     }
 
     let problem = entry.declared.clone().unwrap_or_default();
-    let statement = statement_of(model, &problem).filter(|statement| !statement.is_central);
+    let statement = statement_of(manifest, &problem).filter(|statement| !statement.is_central);
     context! {
         name => escape_literal(&entry.name),
         sign => symbol(Kind::Headline, entry.outcome().unwrap_or(Verdict::Untested)),
         result => entry.label(),
-        miss => entry.miss(model).map(|miss| escape_markdown(&miss)),
+        miss => entry.miss(manifest).map(|miss| escape_markdown(&miss)),
         first_setting => first_setting.map(escape_outside_code),
         is_revised => entry.is_revised() && shown.len() > 1,
         tests => Value::from(tests),
@@ -64,20 +67,20 @@ fn entry_view(model: &Manifest, entry: &Entry) -> Value {
 }
 
 fn run_view<'a>(
-    model: &'a Manifest,
+    manifest: &'a Manifest,
     run: &'a HeldOutRun,
     label: &'a str,
 ) -> impl Iterator<Item = Value> {
     run.tests.iter().map(move |test| {
-        let (measured, criterion) = measured_and_criterion(model, run, test);
+        let (measured, criterion) = measured_and_criterion(manifest, run, test);
         context! {
             label,
             claim => &test.name.claim,
             // The first run may have tested a claim that has since been removed.
-            has_page => model.claims.iter().any(|claim| claim.id == test.name.claim),
+            has_page => manifest.claims.iter().any(|claim| claim.id == test.name.claim),
             name => escape_markdown(&test.name.test),
             is_guard => test.is_guard,
-            measured => with_group(model, test, &measured),
+            measured => with_group(manifest, test, &measured),
             criterion => escape_markdown(&criterion),
             state => state(test),
             reason => escape_outside_code(&describe_reason(test)),
@@ -86,11 +89,14 @@ fn run_view<'a>(
 }
 
 /// Escapes a test's estimate, and names its group if there are several.
-fn with_group(model: &Manifest, test: &HeldOutTest, measured: &str) -> String {
+fn with_group(manifest: &Manifest, test: &HeldOutTest, measured: &str) -> String {
     let measured = escape_markdown(measured);
     match (test.groups, decode(&test.group)) {
         ([_, all], Ok(group)) if all > 1 => {
-            format!("{measured} ({})", text::axes(model, &group, escape_literal))
+            format!(
+                "{measured} ({})",
+                text::axes(manifest, &group, escape_literal)
+            )
         }
         _ => measured,
     }
@@ -104,12 +110,12 @@ fn state(test: &HeldOutTest) -> String {
 }
 
 /// Returns the first statement that lists all claims of a problem, preferring the central one.
-fn statement_of<'m>(model: &'m Manifest, problem: &HeldOutProblem) -> Option<&'m Statement> {
+fn statement_of<'m>(manifest: &'m Manifest, problem: &HeldOutProblem) -> Option<&'m Statement> {
     let lists_all = |statement: &&Statement| {
         let mut claims = problem.tests.iter().map(|name| &name.claim);
         !problem.tests.is_empty() && claims.all(|claim| statement.claims.contains(claim))
     };
-    let statements = model.statements.iter().filter(lists_all);
+    let statements = manifest.statements.iter().filter(lists_all);
     statements.min_by_key(|statement| !statement.is_central)
 }
 

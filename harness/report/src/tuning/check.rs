@@ -20,18 +20,18 @@ use crate::results::{JudgedClaim, Report, Results};
 /// Returns the warnings about the tuning of a report, as sentences of Markdown. Those about controls appear only on
 /// the experiment's page.
 pub fn tuning_warnings(
-    model: &Manifest,
+    manifest: &Manifest,
     size: Size,
     report: &Report,
     findings: &[JudgedClaim],
 ) -> Vec<String> {
-    let warnings = Check::new(model, size, report, findings).all();
+    let warnings = Check::new(manifest, size, report, findings).all();
     warnings.into_iter().map(|warning| warning.text).collect()
 }
 
 /// The check of one report.
 pub(crate) struct Check<'a> {
-    model: &'a Manifest,
+    manifest: &'a Manifest,
     size: Size,
     report: &'a Report,
     findings: &'a [JudgedClaim],
@@ -39,13 +39,13 @@ pub(crate) struct Check<'a> {
 
 impl<'a> Check<'a> {
     pub(crate) const fn new(
-        model: &'a Manifest,
+        manifest: &'a Manifest,
         size: Size,
         report: &'a Report,
         findings: &'a [JudgedClaim],
     ) -> Self {
         Self {
-            model,
+            manifest,
             size,
             report,
             findings,
@@ -58,12 +58,12 @@ impl<'a> Check<'a> {
     }
 
     fn judged(&self) -> impl Iterator<Item = (&'a Claim, &'a JudgedClaim)> + use<'a> {
-        self.model.claims.iter().zip(self.findings)
+        self.manifest.claims.iter().zip(self.findings)
     }
 
     fn wording(&self, experiment: &'a ExperimentSpec) -> Wording<'a> {
         Wording {
-            model: self.model,
+            manifest: self.manifest,
             experiment,
             size: self.size,
             report: self.report,
@@ -72,7 +72,7 @@ impl<'a> Check<'a> {
 
     /// Returns `None` if the experiment has no choices, or is a smoke test, which is too short to show the best value.
     fn tuned(&self, experiment: &'a ExperimentSpec) -> Option<TunedExperiment<'a>> {
-        let choices = Choices::read(self.model, experiment, self.size, self.report)?;
+        let choices = Choices::read(self.manifest, experiment, self.size, self.report)?;
         (self.size != Size::Smoke).then(|| TunedExperiment {
             candidates: Candidates::read(&choices, self.report),
             domains: Some(&experiment.domains),
@@ -83,7 +83,7 @@ impl<'a> Check<'a> {
     /// Returns the warnings about the claims, and then those about the experiments' own grids.
     pub(crate) fn all(&self) -> Vec<Warning> {
         let mut warnings = self.of_claims();
-        for experiment in &self.model.experiments {
+        for experiment in &self.manifest.experiments {
             warnings.extend(self.of_choices(experiment, false));
         }
         let mut seen = BTreeSet::new();
@@ -109,7 +109,7 @@ impl<'a> Check<'a> {
         let mut all = Vec::new();
         for parts in finding.parts.chunk_by(|a, b| a.test == b.test) {
             let test = claim.tests.iter().find(|test| test.name == parts[0].test);
-            let experiment = test.and_then(|test| self.model.experiment(&test.experiment));
+            let experiment = test.and_then(|test| self.manifest.experiment(&test.experiment));
             let Some((test, experiment)) = test.zip(experiment) else {
                 all.extend(parts.iter().map(|_| Remarks::default()));
                 continue;
@@ -117,7 +117,7 @@ impl<'a> Check<'a> {
             let tuned = self.tuned(experiment);
             let one_line = match tuned {
                 Some(_) => Vec::new(),
-                None => tuned_parts(self.model, self.size, claim, &self.report.measurements),
+                None => tuned_parts(self.manifest, self.size, claim, &self.report.measurements),
             };
 
             for part in parts {
@@ -161,7 +161,7 @@ impl<'a> Check<'a> {
             open_edges.extend(remarks.open_edges);
         }
         if !parts.is_empty() {
-            let (fact, remedy) = describe_open_edges(self.model, &open_edges);
+            let (fact, remedy) = describe_open_edges(self.manifest, &open_edges);
             finding.raise(claim, Concern::GridEdge, &parts, fact, &remedy);
         }
 
@@ -188,7 +188,7 @@ impl<'a> Check<'a> {
     fn disagreeing_geometric(&self, claim: &Claim, finding: &Finding) -> Option<Finding> {
         let measurements = &self.report.measurements;
         let geometric = self
-            .model
+            .manifest
             .geometric_finding(self.size, claim, measurements)?;
         (geometric.verdict != finding.verdict).then_some(geometric)
     }
@@ -221,7 +221,7 @@ impl<'a> Check<'a> {
             remarks.retain(|remark| !remark.is_edge());
         }
 
-        let mut warnings = sentences(self.model, Some(&claim.id), &remarks);
+        let mut warnings = sentences(self.manifest, Some(&claim.id), &remarks);
         if finding.verdict == Verdict::Inconclusive
             && finding.cause.is_empty()
             && let Some(geometric) = self.disagreeing_geometric(claim, finding)
@@ -269,7 +269,7 @@ impl<'a> Check<'a> {
         let wording = self.wording(experiment);
         let mut remarks = wording.failed_pilots();
         let Some(tuned) = self.tuned(experiment) else {
-            return sentences(self.model, None, &remarks);
+            return sentences(self.manifest, None, &remarks);
         };
 
         let tuner = &tuned.choices.tuner;
@@ -287,7 +287,7 @@ impl<'a> Check<'a> {
         }
 
         let pools = if has_controls {
-            tuner.all_pools(&self.model.claims)
+            tuner.all_pools(&self.manifest.claims)
         } else {
             tuner.grid_pools()
         };
@@ -302,16 +302,16 @@ impl<'a> Check<'a> {
                 .extend(faster.map(|index| wording.stopped(&profile, index, &tuner.spec.metric)));
 
             if !choice.pilots.median.is_finite() {
-                let target = self.model.target(&experiment.name, &tuner.spec.metric);
+                let target = self.manifest.target(&experiment.name, &tuner.spec.metric);
                 remarks.push(wording.lost(&profile, target.is_some()));
                 let is_unread = target.is_some() && !read.contains(pool);
-                let guide = tuned.guide(self.model, pool).filter(|_| is_unread);
+                let guide = tuned.guide(self.manifest, pool).filter(|_| is_unread);
                 remarks.extend(guide.iter().flat_map(|it| edges(&wording, it)));
             } else if !read.contains(pool) {
                 remarks.extend(describe_unread(&wording, &profile, &read));
             }
         }
-        sentences(self.model, None, &remarks)
+        sentences(self.manifest, None, &remarks)
     }
 
     /// Returns the choices of an experiment that lie at an edge of their grid, beyond which the metric still improves.
@@ -324,7 +324,7 @@ impl<'a> Check<'a> {
                 profile.openings(profile.chosen, Ranges::of(std::slice::from_ref(profile)));
             openings.iter().any(|opening| opening.is_edge)
         };
-        let pools = tuned.choices.tuner.all_pools(&self.model.claims);
+        let pools = tuned.choices.tuner.all_pools(&self.manifest.claims);
         let profiles = pools.iter().filter_map(|pool| tuned.profile(pool));
         profiles
             .filter(is_at_edge)

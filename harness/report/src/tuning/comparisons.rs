@@ -29,10 +29,10 @@ impl<'a> TunedExperiment<'a> {
     }
 
     /// Returns the profile of a pool in the metric that tunes or, if that is a target without costs, in its curve.
-    pub(super) fn guide(&self, model: &Manifest, pool: &[Axes]) -> Option<Profile<'a>> {
+    pub(super) fn guide(&self, manifest: &Manifest, pool: &[Axes]) -> Option<Profile<'a>> {
         let tuner = &self.choices.tuner;
         let own = self.profile(pool)?;
-        let target = model.target(&tuner.experiment.name, &tuner.spec.metric);
+        let target = manifest.target(&tuner.experiment.name, &tuner.spec.metric);
         let Some(target) = target.filter(|_| own.is_lost()) else {
             return Some(own);
         };

@@ -32,8 +32,8 @@ impl PartCheck<'_> {
     /// Checks a part whose experiment has `tune`.
     pub(super) fn in_experiment(&self, tuned: &TunedExperiment<'_>) -> Remarks {
         let Self { test, part, .. } = *self;
-        let (model, tuner) = (self.wording.model, &tuned.choices.tuner);
-        let is_target = model.target_of(test).is_some();
+        let (manifest, tuner) = (self.wording.manifest, &tuned.choices.tuner);
+        let is_target = manifest.target_of(test).is_some();
         let estimate = self.estimate();
         let ranking = tuner.ranking_for(test);
         let Some(comparison) = tuned.comparison(test, part, estimate, &ranking) else {
@@ -45,7 +45,7 @@ impl PartCheck<'_> {
             .filter(|(_, profile)| is_target && profile.value(profile.chosen).is_nan());
         let mut remarks = self.remarks(&comparison, Some(&ranking));
         for (pool, profile) in unreached {
-            if let Some(guide) = tuned.guide(model, pool) {
+            if let Some(guide) = tuned.guide(manifest, pool) {
                 self.follow_guide(&guide, profile.side, &mut remarks);
             }
         }
@@ -56,7 +56,7 @@ impl PartCheck<'_> {
             && let Some(mut own) = tuned.comparison(test, part, estimate, &judged)
         {
             let is_declared =
-                Directions::new(model, &test.experiment).is_maximised(judged.metric());
+                Directions::new(manifest, &test.experiment).is_maximised(judged.metric());
             for profile in &mut own.profiles {
                 profile.is_maximised = is_declared || profile.is_maximised && !is_target;
             }
@@ -69,11 +69,11 @@ impl PartCheck<'_> {
 
     /// Checks a part of a one-line claim whose own `tune` chose its settings.
     pub(super) fn in_one_line(&self, tuned: &TunedPart) -> Remarks {
-        let model = self.wording.model;
-        let domains = model
+        let manifest = self.wording.manifest;
+        let domains = manifest
             .experiment(&self.test.experiment)
             .map(|spec| &spec.domains);
-        let target = model.target_of(self.test);
+        let target = manifest.target_of(self.test);
         let mut comparison = of_one_line(tuned, self.part, domains);
 
         let mut remarks = self.remarks(&comparison, None);
@@ -113,7 +113,7 @@ impl PartCheck<'_> {
     fn estimate(&self) -> f64 {
         let Self { part, wording, .. } = self;
         let value = deciding_value(&self.claim.id, part, &wording.report.measurements);
-        if part.estimate.is_finite() || wording.model.target_of(self.test).is_none() {
+        if part.estimate.is_finite() || wording.manifest.target_of(self.test).is_none() {
             return value;
         }
         let bound = [part.low, part.high].into_iter().find(|it| it.is_finite());
@@ -180,13 +180,13 @@ impl PartCheck<'_> {
 
     /// Describes the candidates that would change the part, had the test's own metric tuned in place of another.
     fn other_metric(&self, comparison: &Comparison<'_>, tuned_on: &str) -> Vec<Remark> {
-        let model = self.wording.model;
+        let manifest = self.wording.manifest;
         let read = self.test.statistic.metric().unwrap_or_default();
         let describe = |(index, best): (usize, usize)| {
             let profile = &comparison.profiles[index];
-            let remedy = if model.tunes_in_claims() {
+            let remedy = if manifest.tunes_in_claims() {
                 format!("add `tune-on = {read:?}` to the claim")
-            } else if model.target_of(self.test).is_some() {
+            } else if manifest.target_of(self.test).is_some() {
                 format!("write `tune-on = {read:?}` in the experiment")
             } else {
                 self.naming(comparison, profile, best)

@@ -87,11 +87,11 @@ impl Remark {
 }
 
 /// Returns the fact that some remarks state about open edges, and its remedies, which end with "or ".
-pub(super) fn describe_open_edges(model: &Manifest, remarks: &[Remark]) -> (String, String) {
+pub(super) fn describe_open_edges(manifest: &Manifest, remarks: &[Remark]) -> (String, String) {
     let mut axes: BTreeMap<String, Vec<&Remark>> = BTreeMap::new();
     for remark in remarks {
         if let Cause::Edge(axis) = &remark.cause {
-            let name = match model.study() {
+            let name = match manifest.study() {
                 Some(_) => axis.clone(),
                 None => format!("{axis} in {}", code(&remark.experiment)),
             };
@@ -117,7 +117,11 @@ pub(super) fn describe_open_edges(model: &Manifest, remarks: &[Remark]) -> (Stri
 }
 
 /// Joins the remarks into one warning for each experiment and cause.
-pub(super) fn sentences(model: &Manifest, claim: Option<&str>, remarks: &[Remark]) -> Vec<Warning> {
+pub(super) fn sentences(
+    manifest: &Manifest,
+    claim: Option<&str>,
+    remarks: &[Remark],
+) -> Vec<Warning> {
     let mut groups: BTreeMap<(&str, &Cause), Vec<&Remark>> = BTreeMap::new();
     for remark in remarks {
         groups
@@ -128,7 +132,7 @@ pub(super) fn sentences(model: &Manifest, claim: Option<&str>, remarks: &[Remark
 
     let warning = |((experiment, cause), remarks): ((&str, &Cause), Vec<&Remark>)| {
         let mut text = sentence(cause, claim, &remarks);
-        if model.study().is_some() {
+        if manifest.study().is_some() {
             // A study has one experiment, and each of its sentences starts with a plain word.
             text[..1].make_ascii_uppercase();
         } else {
@@ -248,7 +252,7 @@ enum Loss {
 
 /// Creates the remarks about one experiment.
 pub(super) struct Wording<'a> {
-    pub(super) model: &'a Manifest,
+    pub(super) manifest: &'a Manifest,
     pub(super) experiment: &'a ExperimentSpec,
     pub(super) size: Size,
     pub(super) report: &'a Report,
@@ -267,7 +271,11 @@ impl Wording<'_> {
 
     /// Returns an axis's name as the manifest spells it.
     fn axis<'n>(&'n self, name: &'n str) -> &'n str {
-        let mut fields = self.model.study().into_iter().flat_map(|study| &study.axes);
+        let mut fields = self
+            .manifest
+            .study()
+            .into_iter()
+            .flat_map(|study| &study.axes);
         let field = fields.find(|field| field.name == name);
         field.map_or(name, |field| &field.column)
     }
@@ -275,7 +283,7 @@ impl Wording<'_> {
     /// Returns the values of a point that distinguish its setting, which are none of the `tuned` ones.
     fn setting(&self, point: &Axes, tuned: &[String]) -> Axes {
         // All tasks of a study share one grid.
-        let task = self.model.study().and_then(Study::task_axis);
+        let task = self.manifest.study().and_then(Study::task_axis);
         let task = Vec::from_iter(task.map(|axis| axis.name.clone()));
         let setting = point.without(tuned).without(&task);
         let varies = |(axis, value): &(&str, &Value)| {
@@ -317,7 +325,7 @@ impl Wording<'_> {
         let subject = self.candidate(profile, best);
         let earlier = ranking.and_then(|it| Some((it, it.earlier_point()?)));
         // A study chooses on the runs and at the step that it judges, so only a divergence can mislead it.
-        let (cause, remedy) = if profile.is_ruled_out(best) || self.model.tunes_in_claims() {
+        let (cause, remedy) = if profile.is_ruled_out(best) || self.manifest.tunes_in_claims() {
             (Cause::RuledOut, naming)
         } else if let Some((ranking, at)) = earlier {
             let remedy = self.ending_at(at).unwrap_or(naming);
@@ -379,10 +387,10 @@ impl Wording<'_> {
         best: usize,
         is_alone: bool,
     ) -> String {
-        if self.model.tunes_in_claims() && self.model.target_of(test).is_some() {
+        if self.manifest.tunes_in_claims() && self.manifest.target_of(test).is_some() {
             return "run that setting until all of its runs reach the target".to_owned();
         }
-        if self.model.tunes_in_claims() {
+        if self.manifest.tunes_in_claims() {
             return "add `accept = \"diverged-runs\"` to the claim".to_owned();
         }
         let values = profile.tuned_values(best);
@@ -444,7 +452,7 @@ impl Wording<'_> {
 
     /// Names the settings that have no tuned value because a pilot failed.
     pub(super) fn failed_pilots(&self) -> Vec<Remark> {
-        let Some(tuning) = self.model.tuning(&self.experiment.name) else {
+        let Some(tuning) = self.manifest.tuning(&self.experiment.name) else {
             return Vec::new();
         };
         let failed = self.report.cells.iter().filter(|cell| {
@@ -519,7 +527,7 @@ impl Wording<'_> {
 
     /// Returns the most common way in which the runs of a candidate were lost.
     fn loss(&self, point: &Axes) -> Loss {
-        if self.model.tunes_in_claims() {
+        if self.manifest.tunes_in_claims() {
             return Loss::Diverged;
         }
         let cells = self.report.cells.iter();

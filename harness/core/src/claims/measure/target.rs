@@ -43,7 +43,7 @@ impl Source<'_> {
             let members = self.members(&group, control, replicates, confirms);
             let costs = Costs::new(target, &self.test.statistic, &members);
             let own = RowKind::under(control.map(|control| control.name.as_str()));
-            costs.record_counts(&own, self.model.study().is_some(), sink);
+            costs.record_counts(&own, self.manifest.study().is_some(), sink);
             if claim.is_one_line {
                 costs.record_curves(sink);
             }

@@ -51,16 +51,16 @@ pub struct TunedSetting {
 
 /// Returns the parts of a one-line claim in which a side has several settings.
 pub fn tuned_parts(
-    model: &Manifest,
+    manifest: &Manifest,
     size: Size,
     claim: &Claim,
     measurements: &[Measurement],
 ) -> Vec<TunedPart> {
-    if !claim.is_one_line || (model.tunes_in_claims() && claim.rules.tuned.is_empty()) {
+    if !claim.is_one_line || (manifest.tunes_in_claims() && claim.rules.tuned.is_empty()) {
         return Vec::new();
     }
 
-    let design = Design::new(model, size);
+    let design = Design::new(manifest, size);
     let mut parts = Vec::new();
     for (question, all) in parts_of(&design, claim, measurements) {
         let mut usable: Vec<_> = all

@@ -52,7 +52,7 @@ fn parts<'a>(
     }
 
     let levels = Levels::new(groups.len(), design.looks(test));
-    let (study, reads_target) = (design.model.study(), facts.reads_target());
+    let (study, reads_target) = (design.manifest.study(), facts.reads_target());
     let mut parts = Vec::new();
     for (group, settings) in groups {
         let question = Question::new(test, study, &claim.rules, group, levels, reads_target);
@@ -164,12 +164,12 @@ fn describe(
 
 /// Returns the settings that a one-line claim compares after tuning. They lack the axis of folds.
 pub fn chosen_settings(
-    model: &Manifest,
+    manifest: &Manifest,
     size: Size,
     claim: &Claim,
     measurements: &[Measurement],
 ) -> Vec<Axes> {
-    let design = Design::new(model, size);
+    let design = Design::new(manifest, size);
     let mut chosen = Vec::new();
     for (question, mut settings) in parts_of(&design, claim, measurements) {
         settings.retain(|setting| !setting.runs.is_empty());
@@ -185,15 +185,15 @@ pub fn chosen_settings(
 
 /// Returns the [`chosen_settings`] of all claims that tune.
 pub fn tuned_settings(
-    model: &Manifest,
+    manifest: &Manifest,
     size: Size,
     measurements: &[Measurement],
 ) -> BTreeSet<Axes> {
-    model
+    manifest
         .claims
         .iter()
         .filter(|claim| claim.is_one_line && !claim.rules.tuned.is_empty())
-        .flat_map(|claim| chosen_settings(model, size, claim, measurements))
+        .flat_map(|claim| chosen_settings(manifest, size, claim, measurements))
         .collect()
 }
 

@@ -17,9 +17,9 @@ const ONE_PARAGRAPH: [&str; 4] = ["found", "result", "against-baseline", "trust"
 
 /// Reports the keys that the page omits, blocks that it flattens, references that stay raw, and formulas that GitHub refuses.
 pub(super) fn check(draft: &Draft<'_>) {
-    let model = draft.assemble();
+    let manifest = draft.assemble();
     let paper = draft.node.child("paper");
-    if model.has_own_summary() {
+    if manifest.has_own_summary() {
         let keys = [
             "intro",
             "result",
@@ -51,7 +51,7 @@ pub(super) fn check(draft: &Draft<'_>) {
     for node in ONE_PARAGRAPH.iter().filter_map(|key| paper.get(key)) {
         check_paragraph(node);
     }
-    check_value(&model, draft.node, false);
+    check_value(&manifest, draft.node, false);
 }
 
 /// Reports the first block that would lose its meaning when the lines of a text are joined.

@@ -172,8 +172,8 @@ fn setting_of(project: &Project, slug: &str, run: &HeldOutRun) -> Option<String>
     })
     .ok()?;
 
-    let model = manifest::parse(&file, &text).ok()?;
-    let problems = model.held_out?;
+    let manifest = manifest::parse(&file, &text).ok()?;
+    let problems = manifest.held_out?;
     problems
         .iter()
         .find(|it| it.name == run.problem)

@@ -18,7 +18,7 @@ use crate::workspace::{LoadedPaper, Project, git};
 /// A full-size report, with what produced it.
 pub(super) struct CommittedReport {
     pub(super) report: Report,
-    pub(super) model: Manifest,
+    pub(super) manifest: Manifest,
     pub(super) provenance: Provenance,
     pub(super) record: Record,
     pub(super) record_file: Option<RecordFile>,
@@ -44,7 +44,7 @@ impl CommittedReport {
             None => manifest_from_history(&project.root, &report_name, manifest_name.as_ref())?,
             text => text,
         };
-        let Some(model) = text.and_then(|text| manifest_copy::parse(slug, &text)) else {
+        let Some(manifest) = text.and_then(|text| manifest_copy::parse(slug, &text)) else {
             return usage_error(format!(
                 "{manifest_name} was invalid when {report_name} was committed; {advice}"
             ));
@@ -53,11 +53,11 @@ impl CommittedReport {
         let report = Report::read(&folder)?;
         let mut record = Record::read(&folder, slug)?.with_cells(&paper.manifest, &report);
         if record.definition.is_none() {
-            record.definition = Definition::of(&model, Size::Paper);
+            record.definition = Definition::of(&manifest, Size::Paper);
         }
         Ok(Self {
             report,
-            model,
+            manifest,
             provenance: Provenance::read(&folder)?,
             record,
             record_file: RecordFile::read(&folder)?,

@@ -240,13 +240,13 @@ impl Update {
             ..
         } = self;
         let slug = paper.slug();
-        let model = &paper.manifest;
+        let manifest = &paper.manifest;
         let folder = project.reports(SIZE).join(slug);
 
         let local = LocalRecord::read(project, &folder);
         let partial = Results::measure(
-            model,
-            report_kind(model),
+            manifest,
+            report_kind(manifest),
             paper.paper.checks,
             SIZE,
             runs,
@@ -256,12 +256,12 @@ impl Update {
         let mut evidence = Arc::clone(&paper.evidence);
         evidence::compare(
             project,
-            model,
+            manifest,
             Arc::make_mut(&mut evidence),
             &report.measurements,
         );
-        let context = context_of(project, model, &evidence, SIZE, &report.measurements)?;
-        let mut results = Results::judge(model, SIZE, report, &context);
+        let context = context_of(project, manifest, &evidence, SIZE, &report.measurements)?;
+        let mut results = Results::judge(manifest, SIZE, report, &context);
         let files = committed_files(project, &mut results, &folder)?;
         digests::write(&results.report, &files, &folder)?;
         project.renew_evidence(slug);
@@ -272,7 +272,7 @@ impl Update {
         provenance.cells = results.report.cells.len();
         provenance.write(&folder)?;
 
-        if model.has_native_arithmetic() {
+        if manifest.has_native_arithmetic() {
             let is_mixed = false;
             let mut samples = Samples::of(runs.runs(), is_mixed);
             let digests = results.report.cells.iter().map(|row| &*row.digest);
@@ -282,7 +282,7 @@ impl Update {
 
         manifest_copy::write(&folder, paper.paper.manifest)?;
         if let Some(mut file) = committed.record_file {
-            let is_same_command = committed.record.command == command_digest(model);
+            let is_same_command = committed.record.command == command_digest(manifest);
             file.command = if is_same_command {
                 None
             } else {

@@ -39,15 +39,15 @@ pub(super) struct ReusePlan {
 impl ReusePlan {
     /// Compares a manifest with that of a committed report. No result of a `stale` experiment is kept.
     pub(super) fn new(
-        model: &Manifest,
+        manifest: &Manifest,
         committed: &CommittedReport,
         stale: &BTreeSet<String>,
     ) -> Self {
-        let planned: BTreeSet<Cell> = grid::cells(model, SIZE).into_iter().collect();
+        let planned: BTreeSet<Cell> = grid::cells(manifest, SIZE).into_iter().collect();
         // A cell's digest covers the scalars of its targets.
         let mut stale = stale.clone();
-        for spec in &model.experiments {
-            let earlier = committed.model.experiment(&spec.name);
+        for spec in &manifest.experiments {
+            let earlier = committed.manifest.experiment(&spec.name);
             if earlier.is_some_and(|it| it.targets != spec.targets) {
                 stale.insert(spec.name.clone());
             }
@@ -56,7 +56,7 @@ impl ReusePlan {
         let mut kept = Report::default();
         let mut missing = planned.clone();
         for row in &committed.report.cells {
-            if !stale.contains(&row.experiment) && missing.remove(&row.cell(&model.paper.slug)) {
+            if !stale.contains(&row.experiment) && missing.remove(&row.cell(&manifest.paper.slug)) {
                 kept.cells.push(row.clone());
             }
         }
@@ -66,9 +66,9 @@ impl ReusePlan {
             omitted: Vec::new(),
             needed: missing.clone(),
         };
-        plan.keep_parts(model, committed, &missing);
-        plan.keep_tables_of_failed_runs(model, committed, &missing);
-        plan.keep_tables_of_candidates(model, committed);
+        plan.keep_parts(manifest, committed, &missing);
+        plan.keep_tables_of_failed_runs(manifest, committed, &missing);
+        plan.keep_tables_of_candidates(manifest, committed);
         plan.needed.retain(|cell| planned.contains(cell));
         plan
     }
@@ -76,7 +76,7 @@ impl ReusePlan {
     /// Keeps each test, figure and table that the report has under any name, unless one of its cells is `missing`.
     fn keep_parts(
         &mut self,
-        model: &Manifest,
+        manifest: &Manifest,
         committed: &CommittedReport,
         missing: &BTreeSet<Cell>,
     ) {
@@ -87,22 +87,22 @@ impl ReusePlan {
         }
 
         let mut stored: BTreeMap<PartKey, PartName> = BTreeMap::new();
-        for part in parts(&committed.model, SIZE) {
+        for part in parts(&committed.manifest, SIZE) {
             let is_stored = match &part.name {
                 PartName::Measurements(series) => {
-                    measured.contains_key(series) && !reads_target(&committed.model, series)
+                    measured.contains_key(series) && !reads_target(&committed.manifest, series)
                 }
                 PartName::Figure(stem) => report.figures.contains_key(stem),
                 PartName::Table(stem) => report.tables.contains_key(stem),
             };
             if is_stored {
-                stored.insert(key(model, &part), part.name);
+                stored.insert(key(manifest, &part), part.name);
             }
         }
         stored.retain(|(_, cells), _| !cells.iter().any(|cell| missing.contains(cell)));
 
-        for part in parts(model, SIZE) {
-            let key = key(model, &part);
+        for part in parts(manifest, SIZE) {
+            let key = key(manifest, &part);
             match (stored.get(&key), part.name) {
                 (Some(PartName::Measurements(from)), PartName::Measurements(to)) => {
                     self.kept
@@ -136,8 +136,8 @@ impl ReusePlan {
             };
 
             let cells = cells(manifest, spec, &grid::points(spec, SIZE));
-            let is_unchanged = committed.model.experiment(&spec.name) == Some(spec)
-                && Directions::new(&committed.model, &spec.name)
+            let is_unchanged = committed.manifest.experiment(&spec.name) == Some(spec)
+                && Directions::new(&committed.manifest, &spec.name)
                     == Directions::new(manifest, &spec.name);
             if is_unchanged && !cells.iter().any(|cell| missing.contains(cell)) {
                 self.kept.tables.insert(stem.clone(), table.clone());
@@ -148,17 +148,17 @@ impl ReusePlan {
     }
 
     /// Keeps the table of an experiment's candidates if its choices are kept, and its claims read the same quantities.
-    fn keep_tables_of_candidates(&mut self, model: &Manifest, committed: &CommittedReport) {
-        for spec in &model.experiments {
-            let Some(tuner) = Tuner::new(model, spec, SIZE) else {
+    fn keep_tables_of_candidates(&mut self, manifest: &Manifest, committed: &CommittedReport) {
+        for spec in &manifest.experiments {
+            let Some(tuner) = Tuner::new(manifest, spec, SIZE) else {
                 continue;
             };
-            let rows = tuner.candidate_quantities(&model.claims);
-            let earlier = committed.model.experiment(&spec.name);
-            let earlier = earlier.and_then(|spec| Tuner::new(&committed.model, spec, SIZE));
+            let rows = tuner.candidate_quantities(&manifest.claims);
+            let earlier = committed.manifest.experiment(&spec.name);
+            let earlier = earlier.and_then(|spec| Tuner::new(&committed.manifest, spec, SIZE));
             let is_unchanged = self.kept.tables.contains_key(&tuner.table_name())
                 && earlier
-                    .is_some_and(|it| it.candidate_quantities(&committed.model.claims) == rows);
+                    .is_some_and(|it| it.candidate_quantities(&committed.manifest.claims) == rows);
 
             let name = tuner.candidates_table_name();
             match committed.report.tables.get(&name) {
@@ -169,7 +169,7 @@ impl ReusePlan {
                 _ => {
                     let points: BTreeSet<Axes> = rows.into_keys().map(|(point, _)| point).collect();
                     self.needed
-                        .extend(cells(model, spec, &Vec::from_iter(points)));
+                        .extend(cells(manifest, spec, &Vec::from_iter(points)));
                 }
             }
         }

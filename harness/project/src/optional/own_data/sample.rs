@@ -13,11 +13,15 @@ const AXIS: &str = "rows";
 
 /// Returns a sentence for the answer if the question samples the table. A sample can lose a rare class, and so be an
 /// easier problem than the user's.
-pub(crate) fn sample_note(model: &Manifest, size: Size, datasets: &Path) -> Result<Option<String>> {
-    let Some(question) = &model.own_data else {
+pub(crate) fn sample_note(
+    manifest: &Manifest,
+    size: Size,
+    datasets: &Path,
+) -> Result<Option<String>> {
+    let Some(question) = &manifest.own_data else {
         return Ok(None);
     };
-    let limit = model
+    let limit = manifest
         .experiment(&question.experiment)
         .into_iter()
         .flat_map(|spec| spec.axis_values(AXIS, size))

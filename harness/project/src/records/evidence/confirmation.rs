@@ -31,24 +31,24 @@ pub(crate) fn table_path(root: &Path, slug: &str) -> PathBuf {
 
 /// Returns a digest of what is frozen: the seed, the claims of each statement and their criteria. Wording and order
 /// are not part of it. `None` if the manifest has no `confirmation-seed`.
-pub(crate) fn frozen_digest(model: &Manifest) -> Option<String> {
-    let seed = model.paper.confirmation_seed?;
+pub(crate) fn frozen_digest(manifest: &Manifest) -> Option<String> {
+    let seed = manifest.paper.confirmation_seed?;
 
     let mut lines = Vec::new();
-    for statement in &model.statements {
+    for statement in &manifest.statements {
         let mut ids = statement.claims.clone();
         ids.sort();
         lines.push(format!("{} {}", statement.is_central, ids.join(" ")));
     }
 
-    let deciding = model.deciding_claims();
-    for claim in &model.claims {
+    let deciding = manifest.deciding_claims();
+    for claim in &manifest.claims {
         let id = claim.id.as_str();
         if !deciding.contains(id) {
             continue;
         }
         let is_withdrawn = claim.withdrawn.is_some();
-        let lineage = model.lineage(id).join(" ");
+        let lineage = manifest.lineage(id).join(" ");
         lines.push(format!("{lineage} {is_withdrawn}"));
         for test in &claim.tests {
             let criterion = test.criterion;
@@ -60,7 +60,7 @@ pub(crate) fn frozen_digest(model: &Manifest) -> Option<String> {
                 criterion.open,
                 test.estimand.encoded()
             ));
-            if let Some(tuning) = model.tuning(&test.experiment) {
+            if let Some(tuning) = manifest.tuning(&test.experiment) {
                 lines.push(format!(
                     "{id} {}{}",
                     test.name,

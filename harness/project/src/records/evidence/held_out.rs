@@ -97,16 +97,16 @@ fn changes(
     root: &Path,
     datasets: &Datasets,
     files: &HeldOutFiles<'_>,
-    model: &Manifest,
+    manifest: &Manifest,
     run: &HeldOutRun,
 ) -> BTreeSet<HeldOutChange> {
-    let mut problems = model.held_out.iter().flatten();
+    let mut problems = manifest.held_out.iter().flatten();
     let Some(problem) = problems.find(|problem| problem.name == run.problem) else {
         return [HeldOutChange::Undeclared].into();
     };
 
     let mut changes = BTreeSet::new();
-    if run.digests.definition != definition_digest(model, problem) {
+    if run.digests.definition != definition_digest(manifest, problem) {
         changes.insert(HeldOutChange::Definition);
     }
     // A clone may lack the file, and cannot tell then.

@@ -31,7 +31,7 @@ const OTHER_CODE: [&str; 15] = [
 /// The files of one paper's problems.
 pub(crate) struct HeldOutFiles<'a> {
     project: &'a Project,
-    model: &'a Manifest,
+    manifest: &'a Manifest,
     /// `None` for a paper in Rust.
     program: Option<ProgramFiles<'a>>,
 }
@@ -41,13 +41,13 @@ impl<'a> HeldOutFiles<'a> {
     pub(crate) fn new(
         project: &'a Project,
         paper: &Paper,
-        model: &'a Manifest,
+        manifest: &'a Manifest,
         table: &Path,
     ) -> Self {
-        let program = ProgramFiles::for_record(project, paper, model, table);
+        let program = ProgramFiles::for_record(project, paper, manifest, table);
         Self {
             project,
-            model,
+            manifest,
             program,
         }
     }
@@ -55,7 +55,7 @@ impl<'a> HeldOutFiles<'a> {
     /// Digests the files that the axes of these cells name. A worker may get a path without `file:`.
     pub(crate) fn named(&self, cells: &[Cell]) -> FileDigests {
         let root = self.project.root.canonicalize().unwrap_or_default();
-        let folder = self.project.papers.folder(&self.model.paper.slug);
+        let folder = self.project.papers.folder(&self.manifest.paper.slug);
         let folder = folder.canonicalize().unwrap_or_default();
 
         let digests = axis_texts(cells).into_iter().filter_map(|text| {
@@ -97,7 +97,11 @@ impl<'a> HeldOutFiles<'a> {
         }
         digests.extend(self.unrecorded(&digests));
 
-        let command = self.model.worker.iter().flat_map(|worker| &worker.command);
+        let command = self
+            .manifest
+            .worker
+            .iter()
+            .flat_map(|worker| &worker.command);
         let arguments: Vec<&str> = command.skip(1).map(String::as_str).collect();
         digests.insert(ARGUMENTS.to_owned(), short_digest(&arguments.join("\0")));
         digests
@@ -118,7 +122,7 @@ impl<'a> HeldOutFiles<'a> {
     fn is_data(&self, name: &str) -> bool {
         let path = Path::new(name);
         let executable = self
-            .model
+            .manifest
             .worker
             .as_ref()
             .and_then(|worker| worker.command.first());

@@ -49,14 +49,14 @@ pub(crate) struct PrivateNames {
 
 impl Privacy {
     /// Returns the rules for writing to the file `destination`; `None` for Rust code and for a table.
-    pub(crate) fn new(project: &Project, model: &Manifest, destination: &Path) -> Option<Self> {
-        let worker = model.worker.as_ref()?;
-        if model.has_imported_runs() {
+    pub(crate) fn new(project: &Project, manifest: &Manifest, destination: &Path) -> Option<Self> {
+        let worker = manifest.worker.as_ref()?;
+        if manifest.has_imported_runs() {
             return None;
         }
 
-        let study = model.study();
-        let mut folder = project.papers.folder(&model.paper.slug);
+        let study = manifest.study();
+        let mut folder = project.papers.folder(&manifest.paper.slug);
         folder.extend(study.map(|study| &study.folder));
         let folder = canonical(&folder);
 

@@ -24,11 +24,11 @@ const ELLIPSIS: &str = "…/";
 /// Replaces the private paths in a report that belongs in `folder`, and returns them.
 pub(crate) fn redact(
     project: &Project,
-    model: &Manifest,
+    manifest: &Manifest,
     folder: &Path,
     report: &mut Report,
 ) -> PrivateNames {
-    let Some(privacy) = Privacy::new(project, model, &folder.join("README.md")) else {
+    let Some(privacy) = Privacy::new(project, manifest, &folder.join("README.md")) else {
         return PrivateNames::default();
     };
 
@@ -37,7 +37,7 @@ pub(crate) fn redact(
     let is_label = |path: &str| {
         let parts = path.split_once('/');
         parts.is_some_and(|(slug, name)| {
-            slug == model.paper.slug && model.experiment(name).is_some()
+            slug == manifest.paper.slug && manifest.experiment(name).is_some()
         })
     };
     let candidates = texts

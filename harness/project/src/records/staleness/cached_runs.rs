@@ -179,10 +179,10 @@ impl OwnReport<'_> {
     }
 
     fn measure(self, runs: &RunTable) -> Report {
-        let (model, checks) = (&self.paper.manifest, self.paper.paper.checks);
+        let (manifest, checks) = (&self.paper.manifest, self.paper.paper.checks);
         Results::measure(
-            model,
-            report_kind(model),
+            manifest,
+            report_kind(manifest),
             checks,
             self.size,
             runs,

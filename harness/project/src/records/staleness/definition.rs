@@ -36,14 +36,14 @@ pub(super) struct ExperimentDefinition {
 
 impl Definition {
     /// Returns the definition at one size. A study of a table has none, because its numbers are compared directly.
-    pub(crate) fn of(model: &Manifest, size: Size) -> Option<Self> {
-        if model.has_imported_runs() {
+    pub(crate) fn of(manifest: &Manifest, size: Size) -> Option<Self> {
+        if manifest.has_imported_runs() {
             return None;
         }
 
-        let mut measurements = measurement_digests(model, size);
+        let mut measurements = measurement_digests(manifest, size);
         let mut experiments = BTreeMap::new();
-        for spec in model
+        for spec in manifest
             .experiments
             .iter()
             .filter(|spec| spec.waits_for(size).is_none())
@@ -61,7 +61,7 @@ impl Definition {
         }
 
         Some(Self {
-            keys: key_digests(model, size),
+            keys: key_digests(manifest, size),
             experiments,
         })
     }
@@ -86,9 +86,9 @@ fn setup_digest(spec: &ExperimentSpec) -> String {
 }
 
 /// Returns the digests of the tests, figures and tables, by experiment. All groups of a test share one digest.
-fn measurement_digests(model: &Manifest, size: Size) -> BTreeMap<String, BTreeSet<String>> {
+fn measurement_digests(manifest: &Manifest, size: Size) -> BTreeMap<String, BTreeSet<String>> {
     let mut groups: BTreeMap<(&str, String), BTreeSet<String>> = BTreeMap::new();
-    for part in parts(model, size) {
+    for part in parts(manifest, size) {
         let (name, group) = match &part.name {
             PartName::Measurements((claim, test, group, control)) => (
                 format!("{claim} {test} {}", control.encoded()),
@@ -118,16 +118,16 @@ fn measurement_digests(model: &Manifest, size: Size) -> BTreeMap<String, BTreeSe
 }
 
 /// Returns the digests of the keys that say how a program is started and how its output is read.
-fn key_digests(model: &Manifest, size: Size) -> BTreeMap<String, String> {
+fn key_digests(manifest: &Manifest, size: Size) -> BTreeMap<String, String> {
     let mut keys = Vec::new();
 
     // The stamp of a full-size report covers its command.
     if size != Size::Paper
-        && let Some(command) = command_digest(model)
+        && let Some(command) = command_digest(manifest)
     {
         keys.push(("command", command));
     }
-    if let Some(study) = model.study() {
+    if let Some(study) = manifest.study() {
         keys.extend([
             ("axes", fields_digest(&study.axes)),
             ("failures", digest(&study.failures_diverge)),
@@ -152,10 +152,10 @@ fn key_digests(model: &Manifest, size: Size) -> BTreeMap<String, String> {
 }
 
 /// Returns the digest of a worker's or a script's command.
-pub(crate) fn command_digest(model: &Manifest) -> Option<String> {
-    let worker = model.worker.as_ref()?;
+pub(crate) fn command_digest(manifest: &Manifest) -> Option<String> {
+    let worker = manifest.worker.as_ref()?;
     Some(digest(
-        model
+        manifest
             .study()
             .map_or(&worker.command, |study| &study.command),
     ))

@@ -22,7 +22,7 @@ const GROUP_PREFIX: &str = "files ";
 /// The files of the program behind one report.
 pub(crate) struct ProgramFiles<'a> {
     project: &'a Project,
-    model: &'a Manifest,
+    manifest: &'a Manifest,
     privacy: Privacy,
     /// The canonical paths of the manifest's files. They get no digest, so that rewording them changes no record.
     manifest_files: Vec<PathBuf>,
@@ -58,10 +58,10 @@ impl<'a> ProgramFiles<'a> {
     pub(crate) fn for_record(
         project: &'a Project,
         paper: &Paper,
-        model: &'a Manifest,
+        manifest: &'a Manifest,
         record: &Path,
     ) -> Option<Self> {
-        let privacy = Privacy::new(project, model, record)?;
+        let privacy = Privacy::new(project, manifest, record)?;
         let home = project.papers.folder(paper.slug);
         let manifest_files = split_files(paper.manifest)
             .iter()
@@ -69,7 +69,7 @@ impl<'a> ProgramFiles<'a> {
             .collect();
         Some(Self {
             project,
-            model,
+            manifest,
             privacy,
             manifest_files,
         })
@@ -243,7 +243,11 @@ impl<'a> ProgramFiles<'a> {
 
     /// Returns whether `sources` has an absolute path, which no report records.
     pub(super) fn has_absolute_source(&self) -> bool {
-        let mut sources = self.model.worker.iter().flat_map(|worker| &worker.sources);
+        let mut sources = self
+            .manifest
+            .worker
+            .iter()
+            .flat_map(|worker| &worker.sources);
         sources.any(|entry| Path::new(entry).is_absolute())
     }
 
@@ -258,10 +262,10 @@ impl<'a> ProgramFiles<'a> {
 
     /// Returns the files of each entry of `sources`, and those in a worker's command.
     fn sources(&self) -> BTreeMap<String, BTreeSet<String>> {
-        let worker = self.model.worker.clone().unwrap_or_default();
+        let worker = self.manifest.worker.clone().unwrap_or_default();
         let mut sources = BTreeMap::new();
         // A file in a script's command may be its output.
-        if !self.model.runs_script() {
+        if !self.manifest.runs_script() {
             for word in worker.command {
                 if Path::new(&word).is_relative()
                     && self.privacy.folder.join(&word).is_file()

@@ -84,11 +84,11 @@ impl Record {
             record.results = SmokeDigests::read(folder)?;
             record.versions = provenance.toolchain;
 
-            if let Some(model) =
+            if let Some(manifest) =
                 manifest_copy::read(folder).and_then(|text| manifest_copy::parse(slug, &text))
             {
-                record.definition = Definition::of(&model, Size::Paper);
-                record.command = file.command.or_else(|| command_digest(&model));
+                record.definition = Definition::of(&manifest, Size::Paper);
+                record.command = file.command.or_else(|| command_digest(&manifest));
             }
         }
         Ok(record)
@@ -108,9 +108,14 @@ impl Record {
     }
 
     /// Adds a report's cells, except those that have become `on-request`, which `report` removes without a run.
-    pub(crate) fn with_cells(mut self, model: &Manifest, report: &Report) -> Self {
-        self.cells = by_experiment(report.cells.iter().map(|row| row.cell(&model.paper.slug)));
-        self.cells.retain(|name, _| !model.is_on_request(name));
+    pub(crate) fn with_cells(mut self, manifest: &Manifest, report: &Report) -> Self {
+        self.cells = by_experiment(
+            report
+                .cells
+                .iter()
+                .map(|row| row.cell(&manifest.paper.slug)),
+        );
+        self.cells.retain(|name, _| !manifest.is_on_request(name));
         self
     }
 }

@@ -148,7 +148,7 @@ impl DifferenceLog {
     fn numbers<'a>(
         &mut self,
         committed: &Report,
-        model: &'a Manifest,
+        manifest: &'a Manifest,
         fresh: Results<'a>,
         context: &Context,
     ) -> Option<Results<'a>> {
@@ -159,7 +159,7 @@ impl DifferenceLog {
         let has_skipped = self.skipped.keys().any(|(paper, ..)| paper == slug);
 
         // The tolerance applies only to a report from another processor.
-        let tolerance = match model.paper.native_arithmetic {
+        let tolerance = match manifest.paper.native_arithmetic {
             Some(tolerance) if self.tolerated.contains_key(slug) => tolerance,
             _ => {
                 if !has_skipped {
@@ -174,7 +174,7 @@ impl DifferenceLog {
             return None;
         }
 
-        let committed = Results::judge(model, size, committed.clone(), context);
+        let committed = Results::judge(manifest, size, committed.clone(), context);
         let [before, now] =
             [(&committed, before), (&fresh, now)].map(|(results, report)| Results {
                 report,

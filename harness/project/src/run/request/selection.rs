@@ -66,11 +66,11 @@ impl Selected {
     /// Evaluates the claims and, if one is inconclusive and has a look left, doubles the replicates that it
     /// reads. Returns whether it did. In either case, [`Self::cells`] is filled again.
     pub(crate) fn next_look(&mut self, request: &RunRequest, runs: &RunTable) -> bool {
-        let model = &self.manifest;
+        let manifest = &self.manifest;
         let findings = claims::judge_at(
-            model,
+            manifest,
             request.size,
-            &claims::measure(model, self.paper.checks, request.size, runs),
+            &claims::measure(manifest, self.paper.checks, request.size, runs),
         );
         let has_next = claims::next_look(&mut self.manifest, &findings);
         self.cells = cells(&self.manifest, request);
@@ -80,12 +80,12 @@ impl Selected {
     /// Fills [`Self::cells`] with the grid and the runs that confirm a script's tuned settings. Returns the number of
     /// the latter.
     pub(crate) fn add_confirmations(&mut self, request: &RunRequest, runs: &RunTable) -> usize {
-        let model = &self.manifest;
-        if !model.runs_script() {
+        let manifest = &self.manifest;
+        if !manifest.runs_script() {
             return 0;
         }
 
-        let rows = claims::measure(model, self.paper.checks, request.size, runs);
+        let rows = claims::measure(manifest, self.paper.checks, request.size, runs);
         let further = claims::confirmations(&self.manifest, request.size, &rows);
         self.cells = cells(&self.manifest, request);
         self.cells.extend(further.iter().cloned());

@@ -180,10 +180,10 @@ impl Entry {
     }
 
     /// Gives the size of its failure and the origin of the limit; `None` unless it is counted as failed.
-    pub fn miss(&self, model: &Manifest) -> Option<String> {
+    pub fn miss(&self, manifest: &Manifest) -> Option<String> {
         let has_failed = self.outcome() == Some(Verdict::NotReproduced);
         let failure = self.failure().filter(|_| has_failed)?;
-        Some(miss::describe(model, failure))
+        Some(miss::describe(manifest, failure))
     }
 
     /// Returns the number of looks that its latest run has taken.

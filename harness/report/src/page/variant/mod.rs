@@ -104,7 +104,7 @@ impl Variant {
         origin: &Origin,
         folder: &Path,
     ) -> Result<Vec<String>, ReportError> {
-        let model = results.manifest;
+        let manifest = results.manifest;
         // A method keeps the colour that it has on the paper's page.
         let known = reference.map(|paper| styles(paper.manifest, &paper.report, Styles::default()));
 
@@ -113,9 +113,9 @@ impl Variant {
             kind,
             variant: self,
             reference,
-            comparison: Comparison::new(&model, results.size, runs),
+            comparison: Comparison::new(&manifest, results.size, runs),
             plots: styled_plots(
-                &model,
+                &manifest,
                 kind,
                 &results.report,
                 self.method_styles(results, reference, known.unwrap_or_default()),
@@ -123,7 +123,7 @@ impl Variant {
         };
 
         // The title may name the user's files.
-        let title = templates::escape_link_text(&model.paper.title);
+        let title = templates::escape_link_text(&manifest.paper.title);
         let mut files = render_plots(page.results, kind, origin, None, &page.plots, &title)?;
         let environment = templates::environment()?;
         for (spec, figure) in page.shown() {
@@ -329,7 +329,7 @@ impl<'a> Page<'a> {
             measured,
             criterion,
             notes,
-            reference => reference.and_then(|(results, model)| claim_result(results, model, claim, part)),
+            reference => reference.and_then(|(results, manifest)| claim_result(results, manifest, claim, part)),
         }
     }
 

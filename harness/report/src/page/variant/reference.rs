@@ -102,7 +102,7 @@ pub(super) fn figure_table(
 /// or judged it by other criteria.
 pub(super) fn claim_result(
     reference: &Results<'_>,
-    model: &Manifest,
+    manifest: &Manifest,
     claim: &Claim,
     part: Option<&Part>,
 ) -> Option<String> {
@@ -137,7 +137,7 @@ pub(super) fn claim_result(
         parts: vec![same.clone()],
         ..finding.finding.clone()
     };
-    let (measured, _) = measured_and_criterion(model, original, &only);
+    let (measured, _) = measured_and_criterion(manifest, original, &only);
     Some(format!("{verdict}; {measured}"))
 }
 

@@ -15,7 +15,7 @@ use crate::size::Size;
 
 /// Returns a claim's measurements under each reading that changes its `original` values.
 pub(in crate::claims) fn measure(
-    model: &Manifest,
+    manifest: &Manifest,
     claim: &Claim,
     size: Size,
     table: &RunTable,
@@ -24,7 +24,7 @@ pub(in crate::claims) fn measure(
 ) -> Vec<Measurement> {
     let mut added = Vec::new();
     let mut seen = Vec::new();
-    let repeats = model.study().map(|study| {
+    let repeats = manifest.study().map(|study| {
         [
             notation::readings(study, table),
             with_other_rows(study, table),
@@ -32,9 +32,9 @@ pub(in crate::claims) fn measure(
         .concat()
     });
     for test in &claim.tests {
-        let target = model.target_of(test);
-        let unclear = UnclearSteps::find(model, claim, test, target, size, table);
-        let in_study = target.filter(|_| model.study().is_some());
+        let target = manifest.target_of(test);
+        let unclear = UnclearSteps::find(manifest, claim, test, target, size, table);
+        let in_study = target.filter(|_| manifest.study().is_some());
         let shifted = in_study.and_then(|target| counted_from_one(target, table));
 
         for (altered, cause) in unclear

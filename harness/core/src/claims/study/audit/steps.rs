@@ -58,14 +58,14 @@ pub(super) struct UnclearSteps<'a> {
 impl<'a> UnclearSteps<'a> {
     /// Returns `None` unless a test depends on the steps of a script.
     pub(super) fn find(
-        model: &'a Manifest,
+        manifest: &'a Manifest,
         claim: &'a Claim,
         test: &'a Test,
         target: Option<&'a Target>,
         size: Size,
         table: &'a RunTable,
     ) -> Option<Self> {
-        let study = model.study().filter(|study| !study.is_imported())?;
+        let study = manifest.study().filter(|study| !study.is_imported())?;
         let scoring = if claim.is_one_line {
             &claim.rules.scoring
         } else {
@@ -80,7 +80,7 @@ impl<'a> UnclearSteps<'a> {
         };
 
         let mut sides: BTreeMap<Axes, bool> = BTreeMap::new();
-        for group in groups(model.experiment(&test.experiment)?, test, size) {
+        for group in groups(manifest.experiment(&test.experiment)?, test, size) {
             sides.extend(
                 group
                     .all_points()

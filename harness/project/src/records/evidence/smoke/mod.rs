@@ -119,7 +119,7 @@ impl SmokeDigests {
     }
 
     /// Describes what [`Self::compute_for`] takes from a manifest. Wording, figures and criteria are no part of it.
-    pub(crate) fn describe_inputs(model: &Manifest, size: Size) -> String {
+    pub(crate) fn describe_inputs(manifest: &Manifest, size: Size) -> String {
         let bare = |spec: &ExperimentSpec| ExperimentSpec {
             question: String::new(),
             analysis: String::new(),
@@ -129,11 +129,11 @@ impl SmokeDigests {
             tables: Vec::new(),
             ..spec.clone()
         };
-        let experiments: Vec<_> = model.experiments.iter().map(bare).collect();
+        let experiments: Vec<_> = manifest.experiments.iter().map(bare).collect();
         // The cells include those of the claims' controls.
-        let cells = cells::by_experiment(model, size);
-        let arithmetic = model.paper.native_arithmetic;
-        format!("{:?}", (cells, experiments, arithmetic, model.race()))
+        let cells = cells::by_experiment(manifest, size);
+        let arithmetic = manifest.paper.native_arithmetic;
+        format!("{:?}", (cells, experiments, arithmetic, manifest.race()))
     }
 
     /// Runs one quick cell for each method of each experiment. Returns their digests in the report, and the fresh ones.
@@ -186,7 +186,7 @@ impl SmokeDigests {
 
     /// Digests the runs of the cells that were chosen for each experiment.
     fn of_runs<'a>(
-        model: &Manifest,
+        manifest: &Manifest,
         chosen: BTreeMap<&str, Vec<Cell>>,
         runs: impl Iterator<Item = &'a Run>,
     ) -> Self {
@@ -194,7 +194,7 @@ impl SmokeDigests {
             .filter(|run| has_result(&run.outcome))
             .map(|run| (&run.cell, run))
             .collect();
-        let mut digests = Self::default().with_tolerance_of(model);
+        let mut digests = Self::default().with_tolerance_of(manifest);
         for (name, cells) in chosen {
             let experiment = digests.experiments.entry(name.to_owned()).or_default();
             for cell in &cells {
@@ -213,8 +213,8 @@ impl SmokeDigests {
     }
 
     /// Marks digests as fresh ones, which are compared under the manifest's tolerance.
-    pub(crate) fn with_tolerance_of(mut self, model: &Manifest) -> Self {
-        self.tolerance = model.paper.native_arithmetic;
+    pub(crate) fn with_tolerance_of(mut self, manifest: &Manifest) -> Self {
+        self.tolerance = manifest.paper.native_arithmetic;
         self
     }
 

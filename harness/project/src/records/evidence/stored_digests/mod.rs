@@ -44,13 +44,13 @@ fn measurements() -> Vec<Measurement> {
 }
 
 fn assert_pinned(text: &str, pinned: &str) {
-    let model =
+    let manifest =
         manifest::parse("pinned/paper.toml", text).unwrap_or_else(|error| panic!("{error}"));
-    let stripped = without_controls(&model);
+    let stripped = without_controls(&manifest);
     let digests = json!({
-        "quick": Definition::of(&model, Size::Quick),
-        "full": Definition::of(&model, Size::Paper),
-        "confirmation": frozen_digest(&model),
+        "quick": Definition::of(&manifest, Size::Quick),
+        "full": Definition::of(&manifest, Size::Paper),
+        "confirmation": frozen_digest(&manifest),
         "stability": digest(&stripped, Size::Paper, &measurements()),
         "legacy-stability": legacy_digest(&stripped, Size::Quick, &measurements()),
     });

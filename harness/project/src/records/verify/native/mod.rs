@@ -40,16 +40,16 @@ pub(crate) fn report_gap(
 /// collaborators and continuous integration a change in the last digits of every file.
 pub(crate) fn equivalent_report<'a>(
     project: &Project,
-    model: &'a Manifest,
+    manifest: &'a Manifest,
     fresh: &Results<'_>,
     runs: &RunTable,
     folder: &Path,
     context: &Context,
 ) -> Option<Results<'a>> {
-    let slug = &model.paper.slug;
-    let tolerance = model.paper.native_arithmetic?;
+    let slug = &manifest.paper.slug;
+    let tolerance = manifest.paper.native_arithmetic?;
     let samples = Samples::read(folder).ok()?.filter(Samples::is_foreign)?;
-    let committed = Results::judge(model, fresh.size, Report::read(folder).ok()?, context);
+    let committed = Results::judge(manifest, fresh.size, Report::read(folder).ok()?, context);
 
     let rows = committed.report.cells.iter();
     let digests: BTreeMap<_, _> = rows.map(|row| (row.cell(slug), &row.digest)).collect();

@@ -21,6 +21,8 @@ UNVERIFIABLE = {
     "d15149c7/work/shared-data/script/study/reports/quick/study": "its first run noted that it wrote a shared file",
 }
 AIMS = "f098c3fd/work/aims/reports/paper/aims"
+# Its claim C2 was reproduced although a tuned baseline still improved at the edge of its grid.
+CORRECTED = [AIMS, "f098c3fd/work/aims/reports/quick/aims"]
 LOGS = "7e71da22/work/logs/reports/quick/logs"
 
 
@@ -48,7 +50,7 @@ def test_every_release_with_projects_has_a_report():
     assert {disk.name for disk in RELEASED.iterdir()} - verified == {"f50c675", "0f4b328", "9408df16", "8a7bd516"}
 
 
-@pytest.mark.parametrize("report", [report for report in REPORTS if report not in UNVERIFIABLE])
+@pytest.mark.parametrize("report", [report for report in REPORTS if report not in [*UNVERIFIABLE, *CORRECTED]])
 def test_an_unchanged_report_has_no_differences(report, enter):
     verified = verify(enter(report))
     assert verified["differences"] == []
@@ -62,8 +64,36 @@ def test_the_other_reports_differ_only_in_the_digests_of_their_cells(report, ent
     assert files == ["reports/quick/study/cells.csv: contents differ"], UNVERIFIABLE[report]
 
 
-def test_an_edited_number_or_verdict_is_a_difference(enter):
+@pytest.mark.parametrize("report", CORRECTED)
+def test_a_corrected_verdict_is_explained(report, enter):
+    folder = enter(report)
+    explanation, *files = verify(folder, 1)["differences"]
+    assert "C2 is stored as reproduced, but on the same runs this version finds it inconclusive: " in explanation
+    assert all(line.endswith(".json: contents differ") for line in files)
+
+    succeed(re.findall(r"`reproduce (run .*)`", explanation)[-1], 1)
+    assert verify(folder)["differences"] == []
+
+
+def remove_digests(folder):
+    """Removes what the reports of version 0.13.0 and earlier lack."""
+    (folder / "digests.json").unlink(missing_ok=True)
+    conclusion = folder / "conclusion.json"
+    conclusion.write_bytes(conclusion.read_bytes().replace(b'  "report_format": 2,\n', b""))
+
+
+@pytest.fixture
+def aims(enter):
+    """Returns the folder of a report that has today's verdicts, but no digests."""
     folder = enter(AIMS)
+    succeed("report aims")
+    remove_digests(folder)
+    assert verify(folder)["differences"] == []
+    return folder
+
+
+def test_an_edited_number_or_verdict_is_a_difference(aims):
+    folder = aims
     interval_end = r"(?m)(?<=,)(?=\d[^,\n]*,[^,\n]*$)"
     for name, old, new in [
         ("claims.csv", r"(?<=,number,)", "1"),
@@ -89,17 +119,16 @@ def test_an_edited_number_or_verdict_is_a_difference(enter):
             assert f"{folder}/{name}: contents differ" in verify(folder, 1)["differences"], old
 
 
-def test_a_missing_file_of_results_is_a_difference(enter):
-    folder = enter(AIMS)
+def test_a_missing_file_of_results_is_a_difference(aims):
+    folder = aims
     names = ["claims.json", "conclusion.json", "figures/descent-distance.csv", "tables/descent.tuning.csv"]
     for name in names:
         (folder / name).unlink()
     assert verify(folder, 1)["differences"] == [f"{folder}/{name}: not committed" for name in names]
 
 
-def test_an_edited_number_in_a_sentence_and_a_page_that_is_cut_off_are_differences(enter):
-    folder = enter(AIMS)
-    succeed("run --size full")
+def test_an_edited_number_in_a_sentence_and_a_page_that_is_cut_off_are_differences(aims):
+    folder = aims
     for name, old, new in [
         ("conclusion.json", "a ratio of 0.25", "a ratio of 0.15"),
         ("README.md", "0.25", "0.15"),
@@ -108,7 +137,7 @@ def test_an_edited_number_in_a_sentence_and_a_page_that_is_cut_off_are_differenc
     ]:
         text = (folder / name).read_text(encoding="utf-8")
         with edited(folder / name, text, re.sub(old, new, text, count=1)):
-            assert verify(folder, 1)["differences"] == [f"{folder}/{name}: edited since it was written"], old
+            assert verify(folder, 1)["differences"] == [f"{folder}/{name}: contents differ"], old
 
 
 def make_older(folder):
@@ -123,9 +152,7 @@ def make_older(folder):
         text, count = re.subn(old, new, (folder / name).read_text(encoding="utf-8"))
         assert count > 0, old
         (folder / name).write_text(text, encoding="utf-8")
-    (folder / "digests.json").unlink(missing_ok=True)
-    conclusion = folder / "conclusion.json"
-    conclusion.write_bytes(conclusion.read_bytes().replace(b'  "report_format": 2,\n', b""))
+    remove_digests(folder)
 
 
 def test_wording_and_additions_are_named_but_are_no_difference(enter):

@@ -123,7 +123,7 @@ fn verdicts_are_compared_with_the_release() {
 #[test]
 fn the_release_is_verified_without_its_quick_pages() {
     let user = User::new();
-    let [verified, _] = user.succeed("verify relu-prime-backprop --json");
+    let [verified, _] = user.succeed("verify d-ladmm --json");
     assert_eq!(json(&verified)["not_compared"].to_string(), "[]");
 
     let is_release = |entry: &fs::DirEntry| entry.path().join("docs").is_dir();

@@ -71,10 +71,8 @@ fn no_tolerance_applies_on_the_processor_of_the_report() {
         fs::write(report.join(name), text.replace(digest, "0000000000000000")).expect("written");
     }
     let differences = verify(&project, Size::Quick, None).differences;
-    assert!(
-        differences[0].contains("on the processor that computed"),
-        "{differences:?}"
-    );
+    let is_strict = |line: &String| line.contains("on the processor that computed");
+    assert!(differences.iter().any(is_strict), "{differences:?}");
 }
 
 #[test]

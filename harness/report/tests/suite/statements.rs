@@ -68,7 +68,8 @@ fn a_full_size_page_offers_the_quick_run_first() {
     let full = "just reproduce run descent --size full\n";
     for (size, also, commands) in [
         (Size::Paper, Some(Size::Quick), [quick, full].concat()),
-        (Size::Paper, None, full.to_owned()),
+        // The quick report is not linked if Git ignores its pages.
+        (Size::Paper, None, [quick, full].concat()),
         (Size::Quick, None, quick.to_owned()),
     ] {
         let [page, _] = pages(&results(&manifest(""), size), also);

@@ -68,8 +68,12 @@ def test_the_step_line_keeps_its_digest_and_its_meaning(monkeypatch, name, key):
     assert len(points) == 8 and rows(figure) == points
 
 
-def test_a_study_with_a_step_line_is_exported_without_a_run(monkeypatch):
+def test_a_study_with_a_step_line_gives_its_stored_numbers_again(monkeypatch):
     monkeypatch.chdir("footer/all")
+    stored = rows("reports/quick/all/claims.csv")
+    # Logs are read again when their readers change, and this disk has none.
+    succeed("run all --store runs --jobs 1")
+    assert rows("reports/quick/all/claims.csv") == stored
     cells = export_without_a_run("all", "runs")
     assert len(cells) == 6
     assert round(first_value(cells, "new", "loss", "3"), 3) == 0.801

@@ -255,7 +255,7 @@ fn worker_keys_cover_sources_and_versions_but_not_the_compiler() {
         .execute(&plan.expect("it fits"), &Options::new(&stop))
         .expect("it runs");
     let table = execution.tables.remove("toy").expect("it was planned");
-    assert!(ended(&table, "fine").0.contains("sources have changed"));
+    assert_eq!(ended(&table, "fine").0, "the worker did not start");
 }
 
 #[test]

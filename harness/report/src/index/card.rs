@@ -61,7 +61,7 @@ pub fn card_result(entry: &IndexEntry<'_>) -> [String; 3] {
     [
         results.answer_sign().to_owned(),
         results.with_main_result(&results.headline()),
-        measured_markdown(&results),
+        measured_markdown(results),
     ]
 }
 

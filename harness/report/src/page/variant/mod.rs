@@ -113,9 +113,9 @@ impl Variant {
             kind,
             variant: self,
             reference,
-            comparison: Comparison::new(&manifest, results.size, runs),
+            comparison: Comparison::new(manifest, results.size, runs),
             plots: styled_plots(
-                &manifest,
+                manifest,
                 kind,
                 &results.report,
                 self.method_styles(results, reference, known.unwrap_or_default()),

@@ -176,7 +176,12 @@ fn an_open_edge_of_the_losing_method_withholds_a_refutation() {
         study(grid).replace("new beats old", "old beats new"),
     ] {
         let text = check(&body, |lr, _, _| 2000.0 * lr);
-        assert_warns(&text, "inconclusive", "edge of its grid", "add 0.0003");
+        assert_warns(
+            &text,
+            "inconclusive",
+            "edge of its grid",
+            "add 0.0001 and 0.0003",
+        );
     }
 }
 

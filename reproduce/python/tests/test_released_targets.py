@@ -119,21 +119,23 @@ def test_only_the_interrupted_problem_continues():
 def test_a_run_writes_the_same_tables():
     stored = Path("runs/tables/paper/aims")
     shutil.rmtree(stored)
-    succeed("run --size full")
+    # The verdict of C2 changes.
+    succeed("run --size full", 1)
     check()
     for name in ["cells", "values", "claims", "parts", "tables"]:
         assert_same_table(OLD / "aims" / stored / f"{name}.parquet", stored / f"{name}.parquet", corrected=["C2"])
 
 
 def test_a_run_names_the_edge_and_reuses_its_cells_for_another_level():
-    [paper] = json.loads(succeed("run --json"))["papers"]
+    # Each of these runs changes the verdict of C2.
+    [paper] = json.loads(succeed("run --json", 1))["papers"]
     assert withheld_for_window(paper["claims"]) == ["C2"]
 
     with edited("paper.toml", WINDOW, LIMITED_WINDOW):
-        [paper] = json.loads(succeed("run --json"))["papers"]
+        [paper] = json.loads(succeed("run --json", 1))["papers"]
         assert withheld_for_window(paper["claims"]) == []
     with edited("paper.toml", "at-least = 0.98", "at-least = 0.97"):
-        cells = json.loads(succeed("run --json"))["cells"]
+        cells = json.loads(succeed("run --json", 1))["cells"]
         assert cells["ran"] == 0 and cells["cached"] > 0
 
 

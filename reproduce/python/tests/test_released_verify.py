@@ -8,11 +8,13 @@ import pytest
 from released import RELEASED, check, commit, edited, enter_copy, succeed
 
 # Variants, which are in `scratch`, and exports are left out: `verify` reads only a project's own reports.
-# One report of 0.12.0 is stored without its `claims.json`, and is left out too.
+# One report of 0.12.0 is stored without its `claims.json`, and is left out too. So is the Python example,
+# which multiplies matrices with NumPy, and which version 0.13.0 does not verify either.
 REPORTS = sorted(
     str(claims.parent.relative_to(RELEASED))
     for size in ["quick", "paper"]
     for claims in RELEASED.glob(f"*/work/**/reports/{size}/*/claims.json")
+    if claims.parent.name != "fista"
 )
 OTHER_RECORDS = "a run of a script now records more about its output, and its digest covers that"
 UNVERIFIABLE = {
@@ -21,8 +23,13 @@ UNVERIFIABLE = {
     "d15149c7/work/shared-data/script/study/reports/quick/study": "its first run noted that it wrote a shared file",
 }
 AIMS = "f098c3fd/work/aims/reports/paper/aims"
-# Its claim C2 was reproduced although a tuned baseline still improved at the edge of its grid.
-CORRECTED = [AIMS, "f098c3fd/work/aims/reports/quick/aims"]
+# These claims were reproduced although a tuned baseline still improved at the edge of its grid.
+CORRECTED = {
+    AIMS: "C2",
+    "f098c3fd/work/aims/reports/quick/aims": "C2",
+    "7228191b7/work/examples/study/reports/quick/study": "C1",
+    "7228191b7/work/imported/reports/quick/imported": "C1",
+}
 LOGS = "7e71da22/work/logs/reports/quick/logs"
 
 
@@ -68,10 +75,12 @@ def test_the_other_reports_differ_only_in_the_digests_of_their_cells(report, ent
 def test_a_corrected_verdict_is_explained(report, enter):
     folder = enter(report)
     explanation, *files = verify(folder, 1)["differences"]
-    assert "C2 is stored as reproduced, but on the same runs this version finds it inconclusive: " in explanation
+    change = "is stored as reproduced, but on the same runs this version finds it inconclusive: "
+    assert f"{CORRECTED[report]} {change}" in explanation and "edge of its grid" in explanation
     assert all(line.endswith(".json: contents differ") for line in files)
 
-    succeed(re.findall(r"`reproduce (run .*)`", explanation)[-1], 1)
+    # A changed verdict gives exit code 1, except in a study.
+    succeed(re.findall(r"`reproduce (run .*)`", explanation)[-1], int(folder.name == "aims"))
     assert verify(folder)["differences"] == []
 
 

@@ -10,6 +10,9 @@ use harness_report::Report;
 /// The start of the note on crashes that count as divergences.
 const DIVERGED: &str = "Runs that failed count as diverged: `";
 
+/// The starts of the harness's own messages about a failed cell of a worker.
+const WORKER_CAUSES: [&str; 2] = ["the worker", "dataset `"];
+
 /// Removes the output from the report of a script, or else of a worker. Returns whether there was any.
 pub(crate) fn remove_output(report: &mut Report, is_script: bool) -> bool {
     let mut is_changed = false;
@@ -62,7 +65,7 @@ fn cause_without_output(message: &str, is_script: bool) -> Option<String> {
         message.contains('\n')
     } else {
         // A worker's own error could be any text, so only today's causes are known to be safe.
-        !message.starts_with("the worker")
+        !WORKER_CAUSES.iter().any(|start| message.starts_with(start))
     };
     has_output.then(|| known_cause(message, is_script).to_owned())
 }
@@ -93,6 +96,12 @@ mod tests {
             known_cause(reason, true),
             "the script failed (exit status: 1)"
         );
+    }
+
+    #[test]
+    fn a_damaged_dataset_is_no_output_of_a_worker() {
+        let message = "dataset `digits`: rows.csv has another digest";
+        assert_eq!(cause_without_output(message, false), None);
     }
 
     #[test]

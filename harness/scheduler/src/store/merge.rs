@@ -60,6 +60,7 @@ impl Store {
     ) -> Result<(), StoreError> {
         let file = File::open(path).map_err(|error| StoreError::read(path, &error))?;
 
+        let mut reader = self.reader();
         let mut origin = String::new();
         let mut failure = None;
         let damages = scan(path, &file, |_, header, record| {
@@ -74,7 +75,7 @@ impl Store {
             if let Some(component) = facts.and_then(|facts| foreign_component(payload, facts)) {
                 let kind = (origin_name(&origin), component);
                 *merged.foreign.entry(kind).or_default() += 1;
-            } else if self.index().find(&header.key).is_some() {
+            } else if reader.has_intact(&header.key) {
                 merged.known += 1;
             } else if let Err(error) = self.append_record(&origin, record) {
                 failure = Some(error);

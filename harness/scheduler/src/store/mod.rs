@@ -289,15 +289,27 @@ pub(crate) struct Reader<'a> {
 }
 
 impl Reader<'_> {
-    /// Reads the record for `key` and verifies its checksum again.
+    /// Reads and verifies the record for `key`, or another copy of it if that one is damaged.
     ///
     /// # Errors
     /// Fails with the location and cause if the record is no longer valid. The cell must then be
     /// run again.
     pub(crate) fn read(&mut self, key: &Key, location: Location) -> Result<Stored, String> {
-        // Damage need not change a segment's time, so the index files could keep pointing at this record.
-        self.read_record(key, location)
-            .inspect_err(|_| index::remove_files(&self.store.directory))
+        self.read_record(key, location).or_else(|problem| {
+            // Damage need not change a segment's time, so the index files could keep pointing at this record.
+            index::remove_files(&self.store.directory);
+            let copies = self.store.index().find_all(key);
+            let mut intact = copies
+                .into_iter()
+                .filter_map(|copy| self.read_record(key, copy).ok());
+            intact.next().ok_or(problem)
+        })
+    }
+
+    /// Returns whether the store has an intact record for `key`.
+    pub(crate) fn has_intact(&mut self, key: &Key) -> bool {
+        let location = self.store.index().find(key);
+        location.is_some_and(|location| self.read(key, location).is_ok())
     }
 
     fn read_record(&mut self, key: &Key, location: Location) -> Result<Stored, String> {

@@ -9,7 +9,7 @@ use harness_core::size::PerSize;
 use harness_scheduler::Store;
 use harness_testkit::tempfile::{TempDir, tempdir};
 
-use crate::support::{engine, manifest, only_segment, plan, run, walk};
+use crate::support::{engine, manifest, only_segment, plan, run, run_with, walk};
 
 /// Enough runs, each with a segment of its own, for an index file.
 const RUNS: u32 = 40;
@@ -48,6 +48,13 @@ fn damage_first_segment(folder: &Path) -> File {
     *bytes.last_mut().expect("a record") ^= 1;
     fs::write(&path, bytes).expect("it can be written");
     File::open(path).expect("a segment")
+}
+
+fn damage_keeping_the_time(folder: &Path) {
+    let time = fs::metadata(only_segment(folder)).and_then(|file| file.modified());
+    let file = damage_first_segment(folder);
+    file.set_modified(time.expect("a time"))
+        .expect("the old time");
 }
 
 #[test]
@@ -110,10 +117,7 @@ fn a_changed_or_removed_segment_overrides_the_index() {
 #[test]
 fn damage_that_keeps_the_time_is_found_on_reading_and_costs_one_run() {
     let (folder, table) = indexed_store();
-    let time = fs::metadata(only_segment(folder.path())).and_then(|file| file.modified());
-    let file = damage_first_segment(folder.path());
-    file.set_modified(time.expect("a time"))
-        .expect("the old time");
+    damage_keeping_the_time(folder.path());
     assert!(
         engine(folder.path()).store().damages().is_empty(),
         "not scanned"
@@ -131,6 +135,20 @@ fn damage_that_keeps_the_time_is_found_on_reading_and_costs_one_run() {
         );
     }
     assert_eq!(run(folder.path(), &paper(RUNS)).1.ran, 0);
+}
+
+#[test]
+fn merging_replaces_a_result_whose_damage_kept_the_time() {
+    let ((folder, table), (other, _)) = (indexed_store(), indexed_store());
+    damage_keeping_the_time(folder.path());
+
+    let engine = engine(folder.path());
+    let merged = engine
+        .merge(&other.path().join("runs"), false)
+        .expect("it merges");
+    assert_eq!(merged.taken, 1);
+    let (found, summary) = run_with(&engine, &paper(RUNS));
+    assert_eq!((found, summary.ran), (table, 0));
 }
 
 #[test]

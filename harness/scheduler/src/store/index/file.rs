@@ -4,11 +4,11 @@
 //! |---|---|
 //! | Magic | [`MAGIC`] |
 //! | Length | The length of the summary with its checksum, in 8 bytes |
-//! | Summary | The number of rows, and the stamp and contents of each segment, in postcard's format |
+//! | Summary | The schema of the records, the number of rows, and the stamp and contents of each segment, in postcard's format |
 //! | Pages | [`PAGE_ROWS`] rows each, or fewer in the last. A row is eight little-endian words. |
 //!
-//! The summary and each page end in a checksum. A file is written once and never changed, so it needs no lock. One that
-//! a killed process left unfinished has the wrong length.
+//! The summary and each page end in a checksum. A file gets its name when it is complete, and is never changed, so it
+//! needs no lock.
 
 use std::fs::{self, File, Permissions};
 use std::io::{self, BufWriter, Write as _};
@@ -21,10 +21,12 @@ use tempfile::NamedTempFile;
 use super::rows::Row;
 use super::segment::{Contents, Stamp};
 use crate::store::entries;
+use crate::store::record::SCHEMA;
 
 const FOLDER: &str = "index";
 const PREFIX: &str = "cells-";
-const SUFFIX: &str = ".index";
+const EXTENSION: &str = "index";
+const UNFINISHED: &str = "unfinished";
 const MAGIC: [u8; 8] = *b"index 1\n";
 const SUMMARY_OFFSET: usize = MAGIC.len() + 8;
 const CHECKSUM_LENGTH: usize = 16;
@@ -47,10 +49,14 @@ pub(super) struct IndexFile {
 
 /// Lists the index files of the store in `directory`, and no file of the user's.
 pub(super) fn list(directory: &Path) -> Vec<PathBuf> {
+    with_extension(directory, EXTENSION)
+}
+
+fn with_extension(directory: &Path, extension: &str) -> Vec<PathBuf> {
     let mut paths = entries(&directory.join(FOLDER)).unwrap_or_default();
     paths.retain(|path| {
         let name = path.file_name().unwrap_or_default().to_string_lossy();
-        name.starts_with(PREFIX) && name.ends_with(SUFFIX)
+        name.starts_with(PREFIX) && path.extension().is_some_and(|found| found == extension)
     });
     paths.sort();
     paths
@@ -58,7 +64,7 @@ pub(super) fn list(directory: &Path) -> Vec<PathBuf> {
 
 /// Deletes the index files that this user may delete. The next process to open the store scans the segments instead.
 pub(in crate::store) fn remove_all(directory: &Path) {
-    for path in list(directory) {
+    for path in [list(directory), with_extension(directory, UNFINISHED)].concat() {
         drop(fs::remove_file(path));
     }
     drop(fs::remove_dir(directory.join(FOLDER)));
@@ -70,18 +76,21 @@ pub(super) fn create(directory: &Path) -> io::Result<NamedTempFile> {
     fs::create_dir_all(&folder)?;
     // As with segments, the umask decides whether the store's other users can read it.
     let permissions = Permissions::from_mode(0o666);
+    let suffix = format!(".{UNFINISHED}");
     let mut builder = tempfile::Builder::new();
     builder
         .prefix(PREFIX)
-        .suffix(SUFFIX)
+        .suffix(&suffix)
         .permissions(permissions);
     builder.tempfile_in(folder)
 }
 
 /// Writes sorted rows to a new file.
 pub(super) fn write(file: NamedTempFile, segments: &Segments, rows: &[Row]) -> io::Result<()> {
-    let summary = postcard::to_allocvec(&(rows.len(), segments)).map_err(io::Error::other)?;
+    let summary =
+        postcard::to_allocvec(&(SCHEMA, rows.len(), segments)).map_err(io::Error::other)?;
     let summary = with_checksum(summary);
+    let path = file.path().with_extension(EXTENSION);
     let mut out = BufWriter::new(file);
     out.write_all(&MAGIC)?;
     out.write_all(&(summary.len() as u64).to_le_bytes())?;
@@ -101,14 +110,13 @@ pub(super) fn write(file: NamedTempFile, segments: &Segments, rows: &[Row]) -> i
         }
         out.write_all(&with_checksum(bytes))?;
     }
-    out.into_inner()?.keep()?;
+    out.into_inner()?.persist(path)?;
     Ok(())
 }
 
 impl IndexFile {
-    /// Reads a file's summary; `None` if the file is unreadable, unfinished or damaged.
-    pub(super) fn open(path: &Path) -> Option<(Self, Segments)> {
-        let file = File::open(path).ok()?;
+    /// Reads a file's summary; `None` if the file is damaged, or indexes the records of another version.
+    pub(super) fn read(path: &Path, file: File) -> Option<(Self, Segments)> {
         let file_length = usize::try_from(file.metadata().ok()?.len()).ok()?;
         let mut start = [0; SUMMARY_OFFSET];
         file.read_exact_at(&mut start, 0).ok()?;
@@ -119,9 +127,11 @@ impl IndexFile {
             .checked_sub(summary_length)?;
 
         let summary = read_checked(&file, SUMMARY_OFFSET as u64, summary_length)?;
-        let (row_count, segments): (usize, Segments) = postcard::from_bytes(&summary).ok()?;
+        let (schema, row_count, segments): (u32, usize, Segments) =
+            postcard::from_bytes(&summary).ok()?;
         let page_count = row_count.div_ceil(PAGE_ROWS);
-        if pages_length != row_count * ROW_LENGTH + page_count * CHECKSUM_LENGTH {
+        if schema != SCHEMA || pages_length != row_count * ROW_LENGTH + page_count * CHECKSUM_LENGTH
+        {
             return None;
         }
 

@@ -12,6 +12,7 @@ mod segment;
 mod times;
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::fs::{self, File};
 use std::io;
 use std::path::Path;
 use std::sync::{Mutex, OnceLock, PoisonError};
@@ -76,9 +77,13 @@ impl Index {
 
         let mut unsaved: BTreeSet<u32> = (0..index.segments.len() as u32).collect();
         for path in file::list(directory) {
-            match index.open_file(&path, &mut unsaved) {
+            // A file that this user cannot open may still serve another.
+            let Ok(file) = File::open(&path) else {
+                continue;
+            };
+            match index.attach(&path, file, &mut unsaved) {
                 Some(saved) => index.saved.push(saved),
-                None => drop(std::fs::remove_file(path)),
+                None => drop(fs::remove_file(path)),
             }
         }
         index.saved.sort_by_key(|saved| saved.file.row_count);
@@ -103,9 +108,9 @@ impl Index {
         Ok((index, errors))
     }
 
-    /// Opens an index file, and takes the segments that it describes out of `unsaved`; `None` if there are none.
-    fn open_file(&mut self, path: &Path, unsaved: &mut BTreeSet<u32>) -> Option<Saved> {
-        let (file, described) = IndexFile::open(path)?;
+    /// Reads an index file, and takes the segments that it describes out of `unsaved`; `None` if there are none.
+    fn attach(&mut self, path: &Path, file: File, unsaved: &mut BTreeSet<u32>) -> Option<Saved> {
+        let (file, described) = IndexFile::read(path, file)?;
         let numbers = described.into_iter().map(|(stamp, contents)| {
             let by_name = |segment: &Segment| segment.stamp.name.cmp(&stamp.name);
             let number = self.segments.binary_search_by(by_name).ok()?;
@@ -173,6 +178,11 @@ impl Index {
 
     /// Returns the location of the first record with this key.
     pub(crate) fn find(&self, key: &Key) -> Option<Location> {
+        self.find_all(key).into_iter().min()
+    }
+
+    /// Returns the location of a record with this key in each segment that has one.
+    pub(super) fn find_all(&self, key: &Key) -> Vec<Location> {
         let key = rows::result_key(key);
         let locations = self.rows(&key).map(|row| {
             let [offset, length, duration_ns] = row.values;
@@ -183,7 +193,7 @@ impl Index {
                 duration_ns,
             }
         });
-        locations.min()
+        locations.collect()
     }
 
     /// Returns the numbers of the segments that have results.

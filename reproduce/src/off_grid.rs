@@ -40,12 +40,6 @@ const IDENTICAL: &[Identical] = &[
         reason: "A random subset's error floor is above these targets, so neither optimiser starts.",
     },
     Identical {
-        experiment: "mspd/demo",
-        axis: "method",
-        values: &["journal", "mspd"],
-        reason: "`journal` is the released name of `mspd`.",
-    },
-    Identical {
         experiment: "mspd/hard-gain",
         axis: "graph",
         values: &["complete", "cycle", "expander"],

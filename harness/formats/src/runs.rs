@@ -179,7 +179,7 @@ fn cells(
         return table(columns);
     };
 
-    // Last, so that the released columns keep their positions.
+    // Last, so that the documented columns keep their positions.
     columns.push(column(
         "control",
         all().map(|run| grids.is_control(&run.cell)),

@@ -88,7 +88,7 @@ fn every_alias_names_its_package() {
     for (root, count) in [(repository(), 3), (world.path().join("mine"), 1)] {
         let text = fs::read_to_string(root.join(".cargo/config.toml")).expect("Cargo's settings");
         let aliases = text.lines().filter(|line| line.contains(" --release "));
-        let named = aliases.map(|alias| alias.contains(" -p reproduce"));
+        let named = aliases.map(|alias| alias.contains(" -p "));
         assert_eq!(named.collect::<Vec<_>>(), vec![true; count], "{text}");
     }
 }

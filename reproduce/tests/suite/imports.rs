@@ -56,7 +56,7 @@ fn paths(code: &str) -> Vec<Vec<&str>> {
     found
 }
 
-/// Returns the files that each file uses, apart from its parent modules and the deprecated names in `compat`.
+/// Returns the files that each file uses, apart from its parent modules.
 fn imports(sources: &BTreeMap<Module, String>) -> Imports {
     let resolve = |from: &Module, path: Vec<&str>| {
         let mut module = from.clone();
@@ -74,7 +74,7 @@ fn imports(sources: &BTreeMap<Module, String>) -> Imports {
                 }
             }
         }
-        (!from.starts_with(&module) && module != ["compat"]).then_some(module)
+        (!from.starts_with(&module)).then_some(module)
     };
     let used = |(module, code): (&Module, &String)| {
         let paths = paths(code).into_iter();

@@ -185,8 +185,8 @@ fn unrelated_edits_change_no_key() {
     assert_eq!(manifest, NOTHING);
     let tests = affected_by(|tree| tree.write("papers/alpha/tests/suite.rs", "#[test] fn t() {}"));
     assert_eq!(tests, NOTHING);
-    let engine = affected_by(|tree| tree.append("harness/scheduler/src/lib.rs", "fn more() {}"));
-    assert_eq!(engine, NOTHING);
+    let scheduler = affected_by(|tree| tree.append("harness/scheduler/src/lib.rs", "fn more() {}"));
+    assert_eq!(scheduler, NOTHING);
     let for_tests = affected_by(|tree| {
         tree.append(
             "papers/beta/Cargo.toml",

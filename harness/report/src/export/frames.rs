@@ -1,4 +1,4 @@
-//! The numbers of a committed report as data frames, with the released columns of an export. They need no cached runs.
+//! The numbers of a committed report as data frames, with the documented columns of an export. They need no cached runs.
 
 use std::collections::BTreeMap;
 

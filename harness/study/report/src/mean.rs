@@ -61,7 +61,7 @@ impl Mean {
         })
     }
 
-    /// Returns the row of the mean, with its interval in `low` and `high`, and the released rows of the two ends.
+    /// Returns the row of the mean, with its interval in `low` and `high`, and the stored rows of the two ends.
     pub(super) fn rows(self, axes: &Axes, name: &str) -> [TableRow; 3] {
         let name = |index: usize| format!("{name}:{}", STATISTICS[index]);
         let mut rows = [0, 1, 2].map(|index| row(axes, name(index), self.n, self.values[index]));

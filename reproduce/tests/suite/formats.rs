@@ -21,7 +21,13 @@ fn distinct(command: &[&str], dataset: &str, files: &[&str]) -> usize {
 
 #[test]
 fn numpy_arrays_are_tables() {
-    let files = ["table.csv", "fortran.npy", "images.npz", "compressed.npz"];
+    // The first feature has one value in each class.
+    let files = [
+        "table.csv,keep=1",
+        "fortran.npy,keep=1",
+        "images.npz,keep=1",
+        "compressed.npz,keep=1",
+    ];
     assert_eq!(
         distinct(&["run", "sgd-max-margin/real-data"], "iris", &files),
         1

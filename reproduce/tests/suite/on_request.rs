@@ -135,7 +135,7 @@ fn a_demo_is_known_to_explain_and_takes_a_table() {
         explained["cells"],
         planned["cells"].as_array().expect("a list").len()
     );
-    let table = "x,y,label\n".to_owned() + &"1.5,2.5,a\n3.5,0.5,b\n".repeat(32);
+    let table = "x,y,label\n".to_owned() + &"1.5,2.5,a\n3.5,0.5,b\n1,2,a\n3,1,b\n".repeat(16);
     fs::write(world.path().join("mine.csv"), table).expect("a new file");
     world.succeed(&["run", "mspd/demo", "--data", "mine.csv", "--plan"]);
     assert!(

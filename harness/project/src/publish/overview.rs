@@ -111,11 +111,12 @@ fn claims_table(project: &Project, list: &PaperList<'_>, check: bool) -> Result<
     if present == bytes {
         return Ok(None);
     }
-    // Any other table of this name is the user's.
-    let is_ours = ParquetTable::open(&present).is_ok_and(|table| {
-        let names = table.names();
-        names.iter().take(3).eq(["paper", "size", "claim"])
-    });
+    // An empty file asks for the table. Any other table of this name is the user's.
+    let is_ours = present.is_empty()
+        || ParquetTable::open(&present).is_ok_and(|table| {
+            let names = table.names();
+            names.iter().take(3).eq(["paper", "size", "claim"])
+        });
     // Another version of polars may encode the same contents in other bytes.
     let has_same_contents =
         || parquet_as_csv(&present).is_ok_and(|contents| parquet_as_csv(&bytes) == Ok(contents));

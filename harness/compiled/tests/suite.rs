@@ -115,7 +115,11 @@ impl Checkout {
 
     /// Asserts that the program refuses to run, and that the next build repairs it.
     fn assert_rebuilt(&self, value: &str) {
-        assert!(self.run().unwrap_err().contains("a build of toy"));
+        assert!(
+            self.run()
+                .expect_err("it is outdated")
+                .contains("a build of toy")
+        );
         assert_eq!(self.run().as_deref(), Ok(value));
     }
 }

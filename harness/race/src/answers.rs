@@ -30,7 +30,7 @@ impl Leaderboard<'_> {
                 answers.push(self.entry_answer(candidate, None, verdict));
                 verdicts.push(verdict);
             } else {
-                answers.push(leader_answer(&self.manifest, candidate, &rows));
+                answers.push(leader_answer(self.manifest, candidate, &rows));
             }
             comparisons.extend(rows);
         }
@@ -49,7 +49,7 @@ impl Leaderboard<'_> {
         entry: &Standing,
         rows: &[Comparison],
     ) -> Verdict {
-        let claim = claim_about(&self.manifest, &entry.id);
+        let claim = claim_about(self.manifest, &entry.id);
         match claim.and_then(|claim| results.finding(&claim.id)) {
             Some(finding) if !rows.iter().any(|row| row.lacks_variance) => finding.verdict,
             _ => verdict_of(rows),
@@ -113,7 +113,7 @@ impl Leaderboard<'_> {
 
     /// Lists the problems with their budgets, which are named once if all problems share them.
     fn describe_problems(&self) -> String {
-        let unit = unit(&self.manifest);
+        let unit = unit(self.manifest);
         let mut budgets: BTreeMap<&str, BTreeSet<&Value>> = BTreeMap::new();
         for case in self.runs.cases() {
             let of_problem = budgets.entry(&case.problem).or_default();

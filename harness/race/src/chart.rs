@@ -61,7 +61,7 @@ pub(crate) fn chart(board: &Leaderboard<'_>) -> BarChart {
     let (title, x_label) = match reference.map(|id| board.tuned_name(id)) {
         Some(name) => (
             format!("Speed-up over {name}"),
-            format!("speed-up in {} (higher is better)", unit(&board.manifest)),
+            format!("speed-up in {} (higher is better)", unit(board.manifest)),
         ),
         None if board.is_linear() => (
             "Improvement during training".to_owned(),

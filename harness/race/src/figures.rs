@@ -132,7 +132,7 @@ impl Draft {
 
         let experiment = board.manifest.experiment(EXPERIMENT)?;
         let mut plot = Plot::new(
-            &board.manifest,
+            board.manifest,
             experiment,
             &self.figure,
             &self.rows,
@@ -191,7 +191,7 @@ fn series(method: &str) -> String {
 /// Drafts the curves for one budget: the validation loss if it was recorded, and otherwise the
 /// relative error on logarithmic axes.
 fn convergence(board: &Leaderboard<'_>, budget: u64, rows: &[FigureRow]) -> Draft {
-    let unit = unit(&board.manifest);
+    let unit = unit(board.manifest);
     let has_loss = rows.iter().any(|row| row.metric == LOSS);
     // The first steps' losses would flatten the differences at the end.
     let shown = rows

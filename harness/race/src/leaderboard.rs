@@ -182,7 +182,7 @@ impl<'a> Leaderboard<'a> {
         let metrics: Option<Vec<f64>> = runs.iter().map(|run| run.get(FINAL_METRIC)).collect();
 
         Standing {
-            method: short_name(&self.manifest, id).to_owned(),
+            method: short_name(self.manifest, id).to_owned(),
             score: mean(&scores),
             low: interval.low.max(0.0),
             high: if is_linear {
@@ -206,7 +206,7 @@ impl<'a> Leaderboard<'a> {
             .map(|run| run.get(LOSS).unwrap_or(f64::INFINITY))
             .collect();
         ProblemStanding {
-            problem: short_name(&self.manifest, problem).to_owned(),
+            problem: short_name(self.manifest, problem).to_owned(),
             score: mean(&replicate_scores(runs)),
             loss: has_loss.then(|| mean(&losses)),
             speedup: None,
@@ -402,7 +402,7 @@ impl<'a> Leaderboard<'a> {
 
     /// Returns the display name of a method or a problem.
     pub fn name<'b>(&'b self, id: &'b str) -> &'b str {
-        display_name(&self.manifest, id)
+        display_name(self.manifest, id)
     }
 }
 

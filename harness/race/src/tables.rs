@@ -156,7 +156,7 @@ fn losses_caption(board: &Leaderboard<'_>) -> String {
             "A speed-up of 2× means that {tuned} needs twice as many {} to do as well. It is interpolated \
              between runs of {name} with {factors} times the budget, and is a bound outside that range. Brackets \
              are {intervals}.",
-            unit(&board.manifest)
+            unit(board.manifest)
         ),
         None => format!("Methods are compared by paired {intervals}."),
     };

@@ -101,7 +101,7 @@ impl Leaderboard<'_> {
                     2 * edges.iter().filter(|edge| **edge * sign > 0.0).count() > edges.len()
                 });
                 let problems: Vec<&str> = at_edge
-                    .map(|(problem, _)| short_name(&self.manifest, problem))
+                    .map(|(problem, _)| short_name(self.manifest, problem))
                     .collect();
                 if !problems.is_empty() {
                     warnings.push(format!(

@@ -403,7 +403,7 @@ fn each_panel_compares_the_methods_however_many_settings_are_swept() {
         let svg = figure(sets, id);
         let (texts, colours) = drawn(&svg);
         // Each method has a curve in every panel, and one in the legend.
-        assert_eq!(Vec::from_iter(colours.into_values()), [panels + 1; 2]);
+        assert_eq!(colours.into_values().collect::<Vec<_>>(), [panels + 1; 2]);
         assert!(
             texts.contains(&"top-k") && texts.contains(&"dense"),
             "{texts:?}"

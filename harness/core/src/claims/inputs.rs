@@ -41,7 +41,7 @@ impl Manifest {
                 for group in groups(experiment, test, size) {
                     for mut inputs in group_inputs(claim, test, experiment, &group) {
                         if let Some(tuner) = &tuner {
-                            add_candidates(&mut inputs, tuner, &claim, test, &group);
+                            add_candidates(&mut inputs, tuner, claim, test, &group);
                         }
                         all.push(inputs);
                     }
@@ -88,7 +88,7 @@ fn group_inputs(
     }
 
     let mut all = Vec::new();
-    for control in with_controls(&claim, test) {
+    for control in with_controls(claim, test) {
         let mut inputs = uncontrolled.clone();
         if let Some(control) = control {
             inputs.control = Some(control.name.clone());

@@ -214,7 +214,7 @@ fn measurements_missing_from_an_old_report_are_not_judged() {
     let mut rows = measured(&manifest, loss_from(0.05));
     let idle = rows.iter().filter(|row| row.kind == RowKind::DoingNothing);
     assert_eq!(idle.count(), 1);
-    rows.retain(|row| row.is_claim());
+    rows.retain(harness_core::claims::Measurement::is_claim);
     let finding = &judge_at(&manifest, Size::Quick, &rows)[0];
     assert_eq!(
         finding.tests(&manifest.claims[0], Size::Paper)[0].idle,

@@ -470,7 +470,10 @@ fn a_test_that_could_never_be_missed_is_refused() {
     let problems = |n: u32, test: &Test| {
         let manifest = manifest(n, vec![claim(vec![test.clone()], Vec::new())]);
         let problems = irrefutable_tests(&manifest, &manifest.claims[0], Size::Quick, 3);
-        Vec::from_iter(problems.into_iter().map(|(message, _)| message))
+        problems
+            .into_iter()
+            .map(|(message, _)| message)
+            .collect::<Vec<_>>()
     };
     assert_eq!(
         problems(6, &ranging),

@@ -30,7 +30,7 @@ pub(crate) struct ReportPart<'a> {
 }
 
 /// Returns every part of a manifest's report.
-pub(crate) fn parts<'a>(manifest: &'a Manifest, size: Size) -> Vec<ReportPart<'a>> {
+pub(crate) fn parts(manifest: &Manifest, size: Size) -> Vec<ReportPart<'_>> {
     let mut parts = Vec::new();
     for inputs in manifest.inputs(size) {
         let experiment = manifest.experiment(&inputs.experiment);

@@ -4,7 +4,7 @@ use std::fs::{self, File};
 use std::io::Write as _;
 use std::path::Path;
 
-/// The store's own entries. `*` would also hide a user's files, since TensorBoard writes to `runs/` too.
+/// The store's own entries. `*` would also hide a user's files, since `TensorBoard` writes to `runs/` too.
 const TEXT: &str = "# The cache of `reproduce`, whose logs are private.
 /.gitignore
 /generations/

@@ -65,7 +65,7 @@ pub(super) fn row_length(figure: &Figure, rows: &[FigureRow]) -> Option<usize> {
 pub(super) fn curve_name(manifest: &Manifest, figure: &Figure, curve: &Axes) -> String {
     let axes = curve_axes(figure).into_iter().enumerate();
     let parts = axes.filter_map(|(index, axis)| match curve.get(axis)? {
-        Value::Text(method) if index == 0 => Some(method.to_string()),
+        Value::Text(method) if index == 0 => Some(method.clone()),
         value => Some(label(manifest, axis, value)),
     });
     parts.collect::<Vec<_>>().join(", ")

@@ -121,7 +121,7 @@ pub(super) fn legend(papers: &[&Results<'_>]) -> Value {
             Holds::Partly => ("⚠️", "A result failed, but not the main one."),
             Holds::No => ("❌", "The main result failed."),
             Holds::NotTestedAsPublished => ("➖", "We could not test the main result."),
-            _ => ("➖", "No main claim was tested."),
+            Holds::NotTested => ("➖", "No main claim was tested."),
         };
         let reserved = if is_plain { "" } else { ", with reservations" };
         context! { answer => format!("{sign} {}{reserved}", answer.name()), count, meaning }

@@ -323,7 +323,7 @@ impl Renderer<'_> {
 }
 
 /// Returns the figures of the front page. A draft shows all, and a paper with a worker its first by default.
-fn front_figures<'a>(manifest: &'a Manifest) -> Vec<(&'a ExperimentSpec, &'a Figure)> {
+fn front_figures(manifest: &Manifest) -> Vec<(&ExperimentSpec, &Figure)> {
     let experiments = manifest.experiments.iter();
     let mut all = experiments.flat_map(|spec| spec.figures.iter().map(move |it| (spec, it)));
     if manifest.is_draft() {

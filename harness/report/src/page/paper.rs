@@ -181,7 +181,7 @@ fn published_view(results: &Results<'_>, row: &Published) -> Value {
     let tolerance = row
         .within
         .as_ref()
-        .map(|range| describe_range(&sentence, &range));
+        .map(|range| describe_range(&sentence, range));
     context! {
         what => escape_markdown(&row.what),
         source => escape_markdown(row.source.trim().trim_end_matches('.')),

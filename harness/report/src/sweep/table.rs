@@ -258,7 +258,7 @@ impl SweepTable {
                 "replicates": row.outcomes.len(), "diverged": row.count("diverged"),
             });
             if let Some(tuned) = &self.tuned {
-                object["tuned"] = json!(Vec::from_iter(tuned.axes()).join(","));
+                object["tuned"] = json!(tuned.axes().collect::<Vec<_>>().join(","));
                 object["tuned_on"] = json!(tuned.metric);
                 object["at_edge"] = json!(self.is_at_edge(row));
             }

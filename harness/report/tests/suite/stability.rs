@@ -16,7 +16,7 @@ use crate::synthetic::{SIZE, made};
 /// replaced.
 fn under(claim: &str, value: f64) -> Vec<Measurement> {
     let own = made().report.measurements.into_iter();
-    let own = own.filter(|row| row.is_claim());
+    let own = own.filter(Measurement::is_claim);
     own.map(|row| Measurement {
         value: if row.claim == claim {
             Measured::Number(value)

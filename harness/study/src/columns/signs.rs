@@ -57,7 +57,6 @@ impl Columns {
             let column = &self.all[index];
             let ambiguous = |sign| column.first_row_with(Evidence::Ambiguous(sign));
             let decimal = match (needs, wanted.decimal) {
-                ([true, true], _) => continue,
                 ([true, false], _) => Point,
                 ([false, false], Some(declared)) => declared,
                 // Beside decimal points, `64,32` is a list.

@@ -43,7 +43,8 @@ fn copies(table: &Table, columns: &Columns) -> Option<DataDoubt> {
     let mut copied = Vec::new();
     for range in table.settings.values() {
         let groups = equal_runs(table, &table.rows[range.clone()]);
-        if let [first @ [_, _, ..], _, ..] = Vec::from_iter(groups.iter().map(Vec::as_slice))[..]
+        if let [first, _, ..] = groups.as_slice()
+            && first.len() > 1
             && groups.iter().all(|group| group.len() == first.len())
         {
             copied.push((groups.len(), first[0].index, first[1].index));
@@ -80,7 +81,7 @@ pub(super) fn equal_runs(table: &Table, rows: &[Row]) -> Vec<Vec<Row>> {
         let bits = numbers.map(|number| number.map(f64::to_bits)).collect();
         groups.entry(bits).or_default().push(run[0]);
     }
-    let mut groups = Vec::from_iter(groups.into_values());
+    let mut groups: Vec<_> = groups.into_values().collect();
     groups.sort_by_key(|group| group[0].index);
     groups
 }

@@ -53,8 +53,12 @@ fn doubt(name: &str) -> DataDoubt {
 /// in other runs, which measurements and times do not.
 fn count_labels(table: &Table, column: &Column, counters: &[(&Column, Name)]) -> usize {
     let label = |row: &Row| column.cell(row.index);
-    let position =
-        |row: &Row| Vec::from_iter(counters.iter().map(|(counter, _)| counter.cell(row.index)));
+    let position = |row: &Row| -> Vec<_> {
+        counters
+            .iter()
+            .map(|(counter, _)| counter.cell(row.index))
+            .collect()
+    };
 
     let mut uses = BTreeSet::new();
     for rows in runs(&table.rows)
@@ -72,7 +76,8 @@ fn count_labels(table: &Table, column: &Column, counters: &[(&Column, Name)]) ->
         }
     }
 
-    let count = BTreeSet::from_iter(uses.iter().map(|(label, ..)| label)).len();
+    let labels: BTreeSet<_> = uses.iter().map(|(label, ..)| label).collect();
+    let count = labels.len();
     if uses.len() >= 2 * count { count } else { 0 }
 }
 

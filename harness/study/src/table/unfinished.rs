@@ -41,7 +41,7 @@ pub(super) fn remove<'a>(
     let study = &table.study;
     let unknown = unknown_states(columns, study);
     if let Some((word, (column, row))) = unknown.first_key_value() {
-        let words = json!(Vec::from_iter(unknown.keys().take(MAX_LISTED)));
+        let words = json!(unknown.keys().take(MAX_LISTED).collect::<Vec<_>>());
         return Err(format!(
             "{}: `{}` in column `{}` does not say whether the run finished; add `unfinished = {words}` or \
              `finished = {words}` to [study], or `ignore = {}` if the column means something else",

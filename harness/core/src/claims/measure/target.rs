@@ -35,7 +35,7 @@ impl Source<'_> {
         sink: Sink<'_>,
     ) {
         let Some(target) = self.target else { return };
-        for control in with_controls(&claim, self.test) {
+        for control in with_controls(claim, self.test) {
             let Ok(group) = self.tuned(group, control) else {
                 continue;
             };

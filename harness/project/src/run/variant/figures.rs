@@ -30,7 +30,7 @@ pub(super) fn show_every_value(spec: &mut ExperimentSpec, request: &RunRequest, 
         // A table shows every value of a tuned axis only if it names that axis.
         for axis in swept.iter().filter(|axis| tuned.contains(axis)) {
             let values = points.iter().filter_map(|point| point.get(axis).cloned());
-            let values = Vec::from_iter(BTreeSet::from_iter(values));
+            let values = values.collect::<BTreeSet<_>>().into_iter().collect();
             table.select.0.insert(axis.clone(), Choice::Values(values));
         }
     }

@@ -158,7 +158,7 @@ impl Wording<'_> {
     /// Formats an entry's median, with its interval if a criterion judges that.
     fn value(&self, entry: &Entry<'_>) -> String {
         let sentence = &self.comparison.own.result;
-        let number = |value| number(format_of(&sentence), value);
+        let number = |value| number(format_of(sentence), value);
         match &self.comparison.own.within {
             Some(_) => number(entry.value()) + &bracket(entry.interval(), number),
             None => number(entry.value()),
@@ -239,7 +239,7 @@ impl Wording<'_> {
         row.extend(self.comparison.own.remarks.iter().map(|(metric, phrase)| {
             let value = self.remark(entry, metric);
             let sentence = phrase;
-            value.map_or_else(String::new, |value| number(format_of(&sentence), value))
+            value.map_or_else(String::new, |value| number(format_of(sentence), value))
         }));
         row.push(if has_value {
             self.setting(entry)

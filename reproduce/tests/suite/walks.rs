@@ -74,7 +74,8 @@ fn a_researcher_with_data_and_a_criterion_of_their_own() {
     let mut table = "length,kind,width\n".to_owned();
     for row in 0..20 {
         let (kind, size) = [("short", 1.0), ("long", 4.0)][row % 2];
-        let (length, width) = (size + 0.1 * (row * 7 % 5) as f64, 0.3 * size);
+        let length = size + 0.1 * (row * 7 % 5) as f64;
+        let width = 0.3 * size + 0.01 * (row % 3) as f64;
         writeln!(table, "{length},{kind},{width}").expect("a string");
     }
     fs::write(world.path().join("mine.csv"), table).expect("written");

@@ -152,7 +152,7 @@ fn a_sweep_tunes_each_value_unless_it_sets_the_tuned_axis() {
     assert!(!swept.contains("diverged"), "{swept}");
     assert_says(
         &printed(&folder, "run --set lr=1,4,64"),
-        &["1 new 4", "4 new 1", "7 of 7 diverged", "C1 reproduced"],
+        &["1 new 4", "4 new 1", "7 of 7 diverged", "C1 inconclusive"],
     );
 
     // Two more replicates of 15 grid points, and no more pilots.

@@ -200,7 +200,8 @@ fn names_stay_text_in_a_claim() {
 #[test]
 fn a_confirmation_is_part_of_the_report_and_the_cache() {
     let keys = "command = \"sh train.sh {method} {lr} {seed}\"\naxes = { method = [\"a\", \"b\"], lr = [1, 2] }\nreplicates = 1";
-    let folder = folder(keys, &format!("{BEATS}\ntune = \"lr\""));
+    let claim = format!("{BEATS}\ntune = \"lr\"\naccept = \"grid-edge\"");
+    let folder = folder(keys, &claim);
     folder.write(
         "train.sh",
         "[ $1 = a ] && echo acc 5$2.$3 || echo acc 1$2.0$3\n",

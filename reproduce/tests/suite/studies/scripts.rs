@@ -255,7 +255,8 @@ fn settings_that_tuning_rejects_cause_no_warning() {
     edit(&folder, "{out}\"", "{out} {lr}\"");
     edit(&folder, "\"b\"]", "\"b\"], lr = [1, 9]");
     assert_contains(&folder.succeed(&RUN), &["includes failed runs"]);
-    edit(&folder, "a beats b\"", "a beats b\"\ntune = \"lr\"");
+    let tuned = "a beats b\"\ntune = { name = \"lr\", at-least = 1 }";
+    edit(&folder, "a beats b\"", tuned);
     let printed = folder.succeed(&RUN);
     assert!(
         printed.contains("hold? Yes") && !printed.contains("failed runs"),

@@ -180,7 +180,7 @@ fn a_narrow_grid_withholds_the_verdict_until_it_is_accepted() {
 
     let accepted = manifest.replace("[[claim]]", &format!("[[claim]]\n{accept}"));
     folder.write("paper.toml", &accepted);
-    assert_says(&folder.succeed(&["run"]), &["Yes", "edge of its grid"]);
+    assert_says(&printed(&folder, "run"), &["Yes", "edge of its grid"]);
 }
 
 #[test]

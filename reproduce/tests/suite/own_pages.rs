@@ -249,9 +249,15 @@ fn compare_shows_both_answers_and_leaves_the_grid_to_verbose() {
     assert!(!markdown.contains("primal-dual"), "{markdown}");
     assert!(verbose.contains("primal-dual"), "{verbose}");
 
+    // In a report of 0.13.0, only the page has the answer.
+    let report = world.path().join("scratch/smoke/variant-first/mspd");
+    let conclusion = fs::read_to_string(report.join("conclusion.json")).expect("a conclusion");
+    let older = conclusion.replace("table_answers", "unknown");
+    fs::write(report.join("conclusion.json"), older).expect("written");
+    assert_eq!(words(&compare(&[])), brief);
+
     // Without both answers, only the grid compares the runs.
-    let page = "scratch/smoke/variant-first/mspd/README.md";
-    fs::remove_file(world.path().join(page)).expect("removed");
+    fs::remove_file(report.join("README.md")).expect("removed");
     let printed = words(&compare(&[]));
     assert!(
         printed.contains("first This report has no answer."),

@@ -133,6 +133,16 @@ def first_value(cells, method, metric, step=None):
     return next(float(row["value"]) for row in values if step in (None, row["step"]))
 
 
+def accept_grid_edge(root):
+    """Takes the upgrade step for a study whose baseline still improves at the edge of its grid."""
+    manifest = Path(root, "paper.toml")
+    text = manifest.read_text(encoding="utf-8")
+    text, count = re.subn(r'(?m)^accept = (".*")$', r'accept = [\1, "grid-edge"]', text)
+    if not count:
+        text = text.replace("[[claim]]", '[[claim]]\naccept = "grid-edge"')
+    manifest.write_text(text, encoding="utf-8")
+
+
 def assert_report_is_kept(command, root, slug):
     """Checks that a study with one reproduced claim keeps its verdict, estimate, keys and columns."""
     new = Path(root, "reports/quick", slug)

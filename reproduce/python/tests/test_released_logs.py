@@ -4,7 +4,7 @@ import json
 from pathlib import Path
 
 import pytest
-from released import assert_report_is_kept, enter_copy, succeed
+from released import accept_grid_edge, assert_report_is_kept, enter_copy, succeed
 
 
 @pytest.fixture(autouse=True)
@@ -15,6 +15,8 @@ def disk(empty_folder, tmp_path, monkeypatch):
 @pytest.mark.parametrize(("root", "slug"), [("script/study", "study"), ("logged", "logged")])
 @pytest.mark.parametrize("command", ["report", "run --jobs 1"])
 def test_a_study_keeps_its_verdict_estimate_keys_and_columns(command, root, slug):
+    if root == "script/study":
+        accept_grid_edge(root)
     assert_report_is_kept(command, root, slug)
 
 

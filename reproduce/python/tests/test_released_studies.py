@@ -8,7 +8,7 @@ import sys
 from pathlib import Path
 
 import pytest
-from released import assert_has_keys, enter_copy, succeed
+from released import accept_grid_edge, assert_has_keys, enter_copy, succeed
 
 STUDIES = [("script/study", "study", 1), ("imported", "imported", 2)]
 
@@ -50,6 +50,9 @@ def python(*arguments):
 @pytest.mark.parametrize(("root", "slug", "claims"), STUDIES)
 @pytest.mark.parametrize("command", ["report", "run --jobs 1"])
 def test_a_study_keeps_its_verdicts_keys_and_columns(command, root, slug, claims):
+    has_edge = root == "script/study"
+    if has_edge:
+        accept_grid_edge(root)
     new = Path(root, "reports/quick", slug)
     old = shutil.copytree(new, Path("old"))
     succeed(f"--root {root} {command}")
@@ -61,7 +64,7 @@ def test_a_study_keeps_its_verdicts_keys_and_columns(command, root, slug, claims
         assert set(rows(file)[0]) <= set(rows(new / file.relative_to(old))[0]), file
     assert rows(new / "claims.csv") == rows(old / "claims.csv")
     found = json.loads((new / "claims.json").read_text(encoding="utf-8"))["claims"]
-    assert [(claim["verdict"], claim["reason"]) for claim in found] == [("reproduced", "")] * claims
+    assert [(claim["verdict"], bool(claim["reason"])) for claim in found] == [("reproduced", has_edge)] * claims
 
 
 def test_the_cache_and_the_kept_logs_open_and_survive_a_run():

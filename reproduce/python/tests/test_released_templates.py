@@ -6,7 +6,7 @@ import sys
 from pathlib import Path
 
 import pytest
-from released import assert_has_keys, assert_stored_runs_work, enter_copy, load, rows, succeed
+from released import accept_grid_edge, assert_has_keys, assert_stored_runs_work, enter_copy, load, rows, succeed
 
 pytestmark = pytest.mark.usefixtures("fast_start")
 
@@ -51,6 +51,8 @@ def test_the_latex_leaderboard_has_the_stored_scores():
 
 @pytest.mark.parametrize("name", PROJECTS)
 def test_a_project_keeps_its_verdicts(name):
+    if name in ["imported", "study"]:
+        accept_grid_edge(PROJECTS[name])
     old, new = assert_keeps_json(f"run-{name}", f"--root {PROJECTS[name]} run")
     [before], [after] = ([claim["verdict"] for claim in run["papers"][0]["claims"]] for run in (old, new))
     assert after == before

@@ -68,6 +68,9 @@ def test_an_unchanged_report_has_no_differences(report, enter):
 def test_the_other_reports_differ_only_in_the_digests_of_their_cells(report, enter):
     differences = verify(enter(report), 1)["differences"]
     files = [line for line in differences if not line.endswith("results differ")]
+    if UNVERIFIABLE[report] == OTHER_RECORDS:
+        # Their baselines also still improve at the edge of their grids, which changes their verdicts.
+        files = [line for line in files if "edge of its grid" not in line and ".json: " not in line]
     assert files == ["reports/quick/study/cells.csv: contents differ"], UNVERIFIABLE[report]
 
 

@@ -108,13 +108,14 @@ def test_the_remedy_works_when_pasted_and_names_a_changed_verdict(tmp_path):
     store = """--store 'my "runs"'"""
     author.run(f"run {store}")
     author.edit("train.sh", "loss 1.", "loss 9.")
-    for line in ["report", "site --out ../site", "stability --seeds 1"]:
+    for line in ["report", "site --out ../site"]:
         assert "is stale" in author.run(f"{line} {store}")
+    assert "is stale" in author.run(f"stability --seeds 1 {store}", code=2)
 
     remedy = re.search("`reproduce (check .*)`", author.run(f"check {store}", code=1))[1]
     checked, _ = json.JSONDecoder().raw_decode(author.run(f"check --json {store}", code=1))
     assert remedy in checked["problems"][0]
     assert "C1 was reproduced, and is now not reproduced" in author.call([PROGRAM, *shlex.split(remedy)], 0)
     assert not (author.path / "study/runs").exists()
-    shutil.rmtree(author.path / "study/scratch")
+    shutil.rmtree(author.path / "study/scratch", ignore_errors=True)
     assert "--root" not in author.published()

@@ -181,7 +181,13 @@ impl Project {
             manifest.to_owned(),
             Options::with_datasets(&datasets),
         );
-        parsed.or_else(usage_error)
+        let mut loaded = parsed.or_else(usage_error)?;
+
+        // The named runs of early releases store a race's manifest without `[race]`.
+        if loaded.manifest.kind == ManifestKind::Paper && loaded.manifest.paper.topic == "Races" {
+            Arc::make_mut(&mut loaded.manifest).kind = ManifestKind::Race(Box::default());
+        }
+        Ok(loaded)
     }
 
     /// Validates a manifest against a paper's code.

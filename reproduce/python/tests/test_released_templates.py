@@ -97,4 +97,7 @@ def test_the_example_entry_runs_on_the_example_problem():
     ],
 )
 def test_json_output_keeps_its_keys(stored, line):
+    # The output was recorded before the stability table, whose absence `check` lists.
+    if stored == "check":
+        Path("halving/reports/stability/quick/halving.csv").unlink()
     assert_keeps_json(stored, line)

@@ -94,11 +94,11 @@ fn there_is_one_measurement_for_everything_planned_in_order() {
     assert_eq!(keys.iter().collect::<BTreeSet<_>>().len(), keys.len());
     // C1: three groups and one, each with and without the control; then C0, as in the manifest.
     assert_eq!(keys.len(), (3 + 1) * 2 * 4 + 4);
-    assert_eq!(keys[0], "C1 t [n=1] - 0");
+    assert_eq!(keys[0], "C1 t [n=1]  0");
     assert_eq!(keys[7], "C1 t [n=1] other method 3");
-    assert_eq!(keys[8], "C1 t [n=10] - 0");
-    assert_eq!(keys[24], "C1 again [] - 0");
-    assert_eq!(keys[32], "C0 again [] - 0");
+    assert_eq!(keys[8], "C1 t [n=10]  0");
+    assert_eq!(keys[24], "C1 again []  0");
+    assert_eq!(keys[32], "C0 again []  0");
     assert!(
         rows.iter()
             .all(|row| matches!(row.value, Measured::Absent(_))),

@@ -1,11 +1,9 @@
 //! Reads an experiment's `tune` and `tune-on`.
 
 use super::metrics::Directions;
-
-use super::reader::Table;
+use super::reader::{Node, Table};
 use crate::diagnostics::{Problem, list};
 use crate::model::{ExperimentSpec, TuningDefaults, TuningSpec};
-
 use crate::size::Size;
 
 /// The maximum number of pilots. More would rarely change a choice between values that differ enough to matter.
@@ -63,6 +61,23 @@ pub(super) fn read(
         location.push(Problem::new(location.span, message).note(remedy));
     }
     Some(tuning(spec, axes, metric))
+}
+
+/// Reports each axis of an experiment's own `tune` that offers no choice, and returns whether there is none. An
+/// experiment that only inherits the key may fix its axes.
+pub(super) fn check_axes(experiment: Node<'_>, spec: &ExperimentSpec) -> bool {
+    let mut is_valid = true;
+    for item in experiment.get("tune").into_iter().flat_map(Node::items) {
+        let axis = item.child("name").value.as_str().unwrap_or_default();
+        let is_single = |size: &Size| spec.axis_values(axis, *size).len() == 1;
+        if Size::ALL.iter().all(is_single) {
+            let message = format!("axis `{axis}` has a single value, so there is nothing to tune");
+            let note = "give it several values, name another axis, or write `tune = []`";
+            item.push(Problem::new(item.span, message).note(note));
+            is_valid = false;
+        }
+    }
+    is_valid
 }
 
 pub(super) fn tuning(spec: &ExperimentSpec, mut axes: Vec<String>, metric: &str) -> TuningSpec {

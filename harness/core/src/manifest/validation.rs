@@ -98,10 +98,13 @@ fn read_merged(
         draft.manifest.forget_own_grid();
         draft.manifest.paper.lead = None;
     }
-    for values in options.set {
-        for experiment in &mut draft.experiments {
+    for experiment in &mut draft.experiments {
+        for values in options.set {
             values.apply(&mut experiment.spec);
         }
+        // `--set` may supply the values to tune, so this check comes after it.
+        experiment.grid_valid =
+            experiment.grid_valid && super::tuning::check_axes(experiment.node, &experiment.spec);
     }
 
     let is_used = |name: &String| options.only.is_none_or(|only| only.contains(name));

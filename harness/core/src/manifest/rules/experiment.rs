@@ -13,7 +13,6 @@ pub(super) fn check(draft: &Draft<'_>, grids: &Grids, subject: Subject<'_>) {
     selection::axes(subject, &spec.paired, subject.draft.locate("paired"));
     check_streams(subject);
     check_last_step(subject);
-    check_tuned_axes(subject);
 
     let figures = subject.draft.locate("figures");
     let ids = spec
@@ -35,23 +34,6 @@ pub(super) fn check(draft: &Draft<'_>, grids: &Grids, subject: Subject<'_>) {
     unique("table", ids);
     for (index, item) in spec.tables.iter().enumerate() {
         figure::table(subject, item, tables.nth(index));
-    }
-}
-
-/// Checks that each axis of `tune` offers a choice. An experiment that only inherits the key may fix them.
-fn check_tuned_axes(subject: Subject<'_>) {
-    let draft = subject.draft;
-    let Some(tune) = draft.node.get("tune").filter(|_| draft.grid_valid) else {
-        return;
-    };
-    for item in tune.items() {
-        let axis = item.child("name").value.as_str().unwrap_or_default();
-        let is_single = |size: &Size| draft.spec.axis_values(axis, *size).len() == 1;
-        if Size::ALL.iter().all(is_single) {
-            let message = format!("axis `{axis}` has a single value, so there is nothing to tune");
-            let note = "give it several values, name another axis, or write `tune = []`";
-            item.push(Problem::new(item.span, message).note(note));
-        }
     }
 }
 

@@ -1,6 +1,6 @@
 //! Gradient compressors and their cost in bits. A sparsifier sends K of a vector's n entries.
 //!
-//! Error feedback is separate: see [`crate::method`] and [`crate::cluster`].
+//! Error feedback is separate: see [`crate::method`] and [`super::cluster`].
 
 use harness_cell::ranges::Within;
 use harness_numerics::kernels::{self, prefetch, vectorised_call};

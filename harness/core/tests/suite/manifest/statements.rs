@@ -157,12 +157,8 @@ fn a_changed_grid_keeps_no_text_that_quotes_numbers() {
 #[test]
 fn the_first_matching_rule_applies_whatever_the_kinds() {
     let mut manifest = manifest(&[]);
-    for kind in [
-        Kind::Headline,
-        Kind::Secondary,
-        Kind::Finding,
-        Kind::SelfTest,
-    ] {
+    // A failed self-test withholds a Yes, which has a test of its own.
+    for kind in [Kind::Headline, Kind::Secondary, Kind::Finding] {
         manifest
             .claims
             .iter_mut()

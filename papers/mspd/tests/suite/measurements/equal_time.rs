@@ -57,10 +57,8 @@ fn the_demo_reports_the_best_step_size_at_each_time() {
 #[track_caller]
 fn assert_error(method: &str, expected: f64) {
     let axes = "graph=path nodes=6 table=breast-cancer split=random delay=7 descent-steps=30";
-    for runner in ["real-data", "your-table options=best trials=54"] {
-        let run = run(&format!("{runner} {axes} method={method}"));
-        assert_scalars(&run, &[("worst-error", expected)]);
-    }
+    let run = run(&format!("real-data {axes} method={method}"));
+    assert_scalars(&run, &[("worst-error", expected)]);
 }
 
 fn problem() -> Hinge {

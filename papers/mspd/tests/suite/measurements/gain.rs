@@ -258,8 +258,8 @@ fn another_radius_has_its_own_minimum() {
 #[test]
 fn a_budget_without_a_complete_iteration_gives_no_error() {
     let run = run(
-        "your-table graph=path nodes=6 table=breast-cancer split=by-class trials=54 \
-                   method=step-first-descent options=best delay=50 descent-steps=2",
+        "real-data graph=path nodes=6 table=breast-cancer split=by-class \
+                   method=step-first-descent delay=50 descent-steps=2",
     );
     assert_eq!(run.outcome, Outcome::OutOfBudget { step: 0 });
 }

@@ -6,7 +6,7 @@ use harness_core::claims::{Conclusion, Counts};
 use harness_project::{PaperRun, Project, RunRequest};
 
 use super::{
-    FEW_PAPERS, broken_claims, by_rank, format_counts_with_ids, full_size_answer,
+    FEW_PAPERS, by_rank, claims_to_repair, format_counts_with_ids, full_size_answer,
     full_size_verdict, has_answer, totals,
 };
 use crate::verdicts::Shown;
@@ -69,7 +69,7 @@ pub(super) fn many_papers(
                 _ => statements::brief(paper, &answer),
             });
             if !verbose {
-                lines.extend(broken_claims(paper, shown));
+                lines.extend(claims_to_repair(paper, shown));
             }
         }
     }

@@ -124,7 +124,8 @@ def test_the_order_of_the_entries_changes_no_number_and_no_figure() -> None:
     found = []
     for folder in ("one", "other"):
         program("race", *files, *small(), "--out", folder)
-        paths = [path for path in Path(folder).rglob("*.*") if path.suffix != ".md"]
+        # The pages quote the command, and `digests.json` covers the pages.
+        paths = [path for path in Path(folder).rglob("*.*") if path.suffix != ".md" and path.name != "digests.json"]
         found.append({path.relative_to(folder): path.read_bytes() for path in paths})
         files.reverse()
     assert found[0] == found[1] != {}

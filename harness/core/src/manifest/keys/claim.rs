@@ -49,7 +49,7 @@ pub(in crate::manifest) static CLAIM: Form = Form {
         optional("differences", Words(&Scale::NAMES), "The [scale](study-tasks.md#absolute-or-relative-differences) \
              on which a claim compares across tasks.", "\"relative\"")
             .or("that of the margin or of `[study]`; otherwise both must agree"),
-        optional("accept", OneOrMore(&Words(&Concern::NAMES)), "Findings of the [audit](studies.md#the-audit) that \
+        optional("accept", OneOrMore(&Words(&Concern::NAMES)), "Flaws found by the [audit](studies.md#the-audit) that \
              become notes. Papers have only the last two.", "\"unequal-steps\""),
         optional("source", Text, "Where the paper states it.", "\"Theorem 1\""),
         SHEET,

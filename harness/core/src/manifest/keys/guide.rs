@@ -26,7 +26,7 @@ schema = 2
 A *name* is lower-case letters, digits and hyphens and begins with a letter. A *line* is text without \
 line breaks. An *axis value* is a number, a word or a boolean. *By size* means one value for all \
 sizes, or a table such as \
-`{ smoke = 2, quick = 10, paper = 20 }`: an omitted size inherits from the next smaller one.
+`{ smoke = 2, quick = 10, paper = 20 }`: an omitted size inherits from the next smaller one. Manifests write `paper` for the size full.
 
 Keys are optional unless marked; see the [example manifest](../examples/my-paper/paper.toml). \
 This repository's papers also require:
@@ -53,7 +53,7 @@ The short page shows, in this order:
 | The method | `method-heading`, `pseudocode` and `symbols` |
 | Why it works | `why` |
 | What we found | `discussion`, with `figures` and a table of each statement's `says` and `measured` |
-| How far to trust this | `trust`, a generated sentence on the `basis`, `limits`, and generated sentences on the revisions, the second run and the held-out problems |
+| How far to trust this | `trust`, a generated sentence on the `basis`, `limits`, and generated sentences on the revisions, the confirmation and the held-out problems |
 | Try it | `try` |
 
 In `why` or `discussion`, a line that holds only `<!-- table -->` or `<!-- figure EXPERIMENT/FIGURE -->` places the table or one of \
@@ -62,7 +62,7 @@ the page's figures. Otherwise, the table precedes `discussion`, and the `figures
 Each row of the table links its tests. A sentence of `measured` is followed by a test's threshold if that threshold applies to all of \
 its measured numbers, and explains the row's result. A failed row starts with the phrase that quotes the failure.
 
-If there is a full-size report, the quick page is a generated sheet instead, with that run's tests, numbers and figures beside the \
+If there is a full-size report, the quick page is generated instead, and shows that run's tests, numbers and figures beside the \
 full-size ones. It omits those of a stale report. A paragraph, list item or table row is left out if one of its numbers is missing. \
 Editing this text runs no cell.
 

@@ -1,4 +1,4 @@
-"""Measures what the top-k hook costs in quality, and writes its page and the table in docs/top-k-hook.md.
+"""Measures what the top-k hook costs in quality, and writes its section of reports/performance/measurements.md.
 
 Every finished run is added to `runs.csv`, and is not repeated. Delete that file to measure everything again.
 """

@@ -1,6 +1,7 @@
 //! Each experiment's running time at the quick size, used to estimate the remaining time on a
 //! machine that has no timings of its own yet.
 
+use std::collections::BTreeMap;
 use std::path::Path;
 
 use serde::{Deserialize, Serialize};
@@ -34,6 +35,18 @@ pub struct ExperimentSeconds {
 /// Fails if the file is unreadable or a row is malformed, giving its line number.
 pub fn read(folder: &Path) -> Result<Vec<ExperimentSeconds>, PerformanceError> {
     table::read(&folder.join(SECONDS_FILE))
+}
+
+/// Reads the seconds of one paper's experiments from `folder`, by name.
+///
+/// # Errors
+/// As [`read`].
+pub fn of_paper(folder: &Path, slug: &str) -> Result<BTreeMap<String, f64>, PerformanceError> {
+    // Every short command reads this file, so the other papers' rows are not parsed.
+    let start = format!("{slug},");
+    let rows = table::read_lines(&folder.join(SECONDS_FILE), |line| line.starts_with(&start))?;
+    let entry = |row: ExperimentSeconds| (row.experiment, row.seconds);
+    Ok(rows.into_iter().map(entry).collect())
 }
 
 /// Serialises the rows as CSV.

@@ -1,7 +1,9 @@
 //! Cache keys, which cover everything that a cell's result depends on.
 
 use std::fmt;
+use std::sync::LazyLock;
 
+use blake3::hazmat::{ContextKey, HasherExt as _, hash_derive_key_context};
 use harness_core::{Axes, user_file};
 use serde::{Deserialize, Serialize};
 
@@ -225,16 +227,21 @@ impl KeyDigests {
 
     /// Returns the cache key: a hash of all components with their names.
     pub(crate) fn key(&self) -> Key {
-        let mut hasher = blake3::Hasher::new_derive_key("optimisation-claims store key v1");
+        static CONTEXT: LazyLock<ContextKey> =
+            LazyLock::new(|| hash_derive_key_context("optimisation-claims store key v1"));
+
+        // One update of the hasher is much cheaper than one for each piece.
+        let mut bytes = Vec::with_capacity(512);
         for (component, digest) in Component::ALL.iter().zip(&self.components) {
-            hasher.update(component.name().as_bytes());
-            hasher.update(&[0]);
-            hasher.update(digest);
+            bytes.extend_from_slice(component.name().as_bytes());
+            bytes.push(0);
+            bytes.extend_from_slice(digest);
         }
         if let Some(processor) = &self.processor {
-            hasher.update(processor);
+            bytes.extend_from_slice(processor);
         }
-        Key(*hasher.finalize().as_bytes())
+        let mut hasher = blake3::Hasher::new_from_context_key(&CONTEXT);
+        Key(*hasher.update(&bytes).finalize().as_bytes())
     }
 
     /// Returns the truncated digests, which are stored with a result to explain later cache misses.

@@ -154,6 +154,20 @@ impl<'a> Plan<'a> {
         self.jobs.iter().filter(|job| !job.is_hit())
     }
 
+    /// Returns the jobs that will be skipped, because an optional dataset has not been fetched.
+    pub fn skipped(&self) -> Vec<&Job> {
+        let lacks_data = |job: &&Job| self.point(job).lacks_data;
+        self.misses().filter(lacks_data).collect()
+    }
+
+    /// Returns one job of each grid point that has a job without an estimate.
+    pub fn unestimated(&self) -> Vec<&Job> {
+        let points = self.jobs.chunk_by(|a, b| a.point == b.point);
+        points
+            .filter_map(|jobs| jobs.iter().find(|job| job.estimate.is_none()))
+            .collect()
+    }
+
     /// Returns the datasets that one of the plan's jobs reads.
     pub fn datasets_of(&self, job: &Job) -> &[&'static str] {
         &self.point(job).datasets
@@ -191,12 +205,16 @@ impl<'a> Plan<'a> {
         estimate
     }
 
-    /// Supplies fallback durations for the cells that have no estimate.
-    pub fn assume(&mut self, duration: impl Fn(&Cell) -> Option<Duration>) {
-        for job in &mut self.jobs {
-            if job.estimate.is_none() {
-                job.estimate = duration(&job.cell);
-                job.is_assumed = job.estimate.is_some();
+    /// Supplies fallback durations for the cells that have no estimate. The replicates of a grid point get the same one.
+    pub fn assume(&mut self, duration: &dyn Fn(&Cell) -> Option<Duration>) {
+        for replicates in self.jobs.chunk_by_mut(|a, b| a.point == b.point) {
+            if replicates.iter().all(|job| job.estimate.is_some()) {
+                continue;
+            }
+            let assumed = duration(&replicates[0].cell);
+            for job in replicates.iter_mut().filter(|job| job.estimate.is_none()) {
+                job.estimate = assumed;
+                job.is_assumed = assumed.is_some();
             }
         }
     }

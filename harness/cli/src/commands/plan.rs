@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use anyhow::Result;
+use harness_core::Cell;
 use harness_project::RunPlan;
 use serde_json::json;
 
@@ -45,16 +46,22 @@ pub(crate) fn print_plan(session: &Session, plan: &RunPlan) -> Result<Status> {
 
 /// Returns the header and the rows of the table of cell counts.
 fn count_rows(plan: &RunPlan, verbose: bool) -> Vec<Vec<String>> {
-    let mut papers = plan.cells.iter().map(|(cell, _)| &cell.paper);
-    let first = papers.next();
-    let is_detailed = verbose || papers.all(|paper| Some(paper) == first);
+    // The cells are sorted.
+    let paper = |cell: Option<&(Cell, bool)>| cell.map(|(cell, _)| cell.paper.clone());
+    let is_detailed = verbose || paper(plan.cells.first()) == paper(plan.cells.last());
 
     let mut counts: BTreeMap<(&str, Option<&str>), (usize, usize)> = BTreeMap::new();
-    for (cell, is_stored) in &plan.cells {
+    let mut rest = &plan.cells[..];
+    while let Some((cell, _)) = rest.first() {
+        let is_same =
+            |other: &Cell| other.paper == cell.paper && other.experiment == cell.experiment;
+        let cells;
+        (cells, rest) = rest.split_at(rest.partition_point(|(other, _)| is_same(other)));
+
         let experiment = is_detailed.then_some(cell.experiment.as_str());
         let (total, hits) = counts.entry((&cell.paper, experiment)).or_default();
-        *total += 1;
-        *hits += usize::from(*is_stored);
+        *total += cells.len();
+        *hits += cells.iter().filter(|(_, is_stored)| *is_stored).count();
     }
 
     let unit = if is_detailed { "experiment" } else { "paper" };

@@ -208,12 +208,7 @@ impl RunPlan {
             reasons: plan.reasons().clone(),
             untimed_axes: plan.untimed_axes.clone(),
             estimate: plan.estimate(jobs),
-            missing_data: missing_data::find(
-                project,
-                engine,
-                plan,
-                &plan.misses().collect::<Vec<_>>(),
-            ),
+            missing_data: missing_data::find(project, engine, plan, &plan.skipped()),
         }
     }
 

@@ -127,6 +127,16 @@ impl Store {
         processor: &str,
         adopt: bool,
     ) -> BTreeMap<String, usize> {
+        let has_other_processor = |segment: &u32| {
+            let index = self.index();
+            let mut origins = index.origins(*segment).iter();
+            origins.any(|(_, origin)| !origin.ends_with(processor))
+        };
+        let segments: Vec<u32> = self.index().segments().collect();
+        if !segments.iter().any(has_other_processor) {
+            return BTreeMap::new();
+        }
+
         let mut missing: BTreeMap<_, &mut Job> = plan
             .jobs
             .iter_mut()
@@ -135,12 +145,6 @@ impl Store {
             .collect();
 
         let cells: Vec<Cell> = missing.values().map(|job| job.cell.clone()).collect();
-        let has_other_processor = |segment: &u32| {
-            let index = self.index();
-            let mut origins = index.origins(*segment).iter();
-            origins.any(|(_, origin)| !origin.ends_with(processor))
-        };
-
         let mut origins = BTreeMap::new();
         self.visit_experiments(
             cells.iter(),

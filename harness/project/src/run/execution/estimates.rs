@@ -7,7 +7,7 @@ use std::time::Duration;
 use anyhow::Result;
 use harness_core::manifest::Manifest;
 use harness_core::{Cell, Name, Size, Value, grid};
-use harness_performance::seconds::{self, ExperimentSeconds};
+use harness_performance::seconds;
 use harness_report::Provenance;
 use harness_scheduler::Plan;
 
@@ -25,7 +25,7 @@ pub(crate) fn estimate_from_hits(plan: &mut Plan<'_>) {
         *count += 1;
     }
 
-    plan.assume(|cell| sums.get(&key(cell)).map(|(time, count)| *time / *count));
+    plan.assume(&|cell| sums.get(&key(cell)).map(|(time, count)| *time / *count));
 }
 
 /// Fills in missing estimates, scaled by each cell's number of steps.
@@ -42,13 +42,11 @@ pub(crate) fn estimate_for(
 ) -> Result<()> {
     plan.discount_saved_runs();
     let mut unknown: BTreeMap<Name, BTreeSet<Name>> = BTreeMap::new();
-    for job in plan.misses().filter(|job| job.estimate.is_none()) {
+    for job in plan.unestimated().into_iter().filter(|job| !job.is_hit()) {
         let experiments = unknown.entry(job.cell.paper.clone()).or_default();
         experiments.insert(job.cell.experiment.clone());
     }
 
-    // A missing estimate must not fail the run.
-    let recorded = seconds::read(&project.performance_folder()).unwrap_or_default();
     let mut papers: BTreeMap<String, (Manifest, BTreeMap<String, f64>)> = BTreeMap::new();
     for (slug, experiments) in unknown {
         let manifest = match whole {
@@ -56,7 +54,7 @@ pub(crate) fn estimate_for(
             None => Manifest::clone(&project.load_whole(&slug)?.manifest),
         };
         let mut timings = [
-            (Size::Quick, quick_seconds(&recorded, &slug)),
+            (Size::Quick, quick_seconds(project, &slug)),
             (Size::Paper, full_seconds(project, &slug)),
         ];
         // The nearer size comes first.
@@ -73,7 +71,7 @@ pub(crate) fn estimate_for(
         papers.insert(slug.to_string(), (manifest, rates));
     }
 
-    plan.assume(|cell| {
+    plan.assume(&|cell| {
         let (manifest, rates) = papers.get(cell.paper.as_str())?;
         let rate = rates.get(cell.experiment.as_str())?;
         Duration::try_from_secs_f64(rate * steps(manifest, cell)).ok()
@@ -97,8 +95,7 @@ pub(crate) fn is_brief(project: &Project, selection: &Selection, request: &RunRe
     let (size, totals) = if request.size == Size::Paper {
         (Size::Paper, full_seconds(project, slug))
     } else {
-        let recorded = seconds::read(&project.performance_folder()).unwrap_or_default();
-        (Size::Quick, quick_seconds(&recorded, slug))
+        (Size::Quick, quick_seconds(project, slug))
     };
     let mean_seconds = |cell: &Cell| {
         let spec = selected.manifest.experiment(&cell.experiment)?;
@@ -110,10 +107,9 @@ pub(crate) fn is_brief(project: &Project, selection: &Selection, request: &RunRe
 }
 
 /// Returns the recorded seconds of each experiment of a paper at size quick.
-fn quick_seconds(recorded: &[ExperimentSeconds], slug: &str) -> BTreeMap<String, f64> {
-    let rows = recorded.iter().filter(|row| row.paper == slug);
-    rows.map(|row| (row.experiment.clone(), row.seconds))
-        .collect()
+fn quick_seconds(project: &Project, slug: &str) -> BTreeMap<String, f64> {
+    // A missing estimate must not fail the run.
+    seconds::of_paper(&project.performance_folder(), slug).unwrap_or_default()
 }
 
 /// Returns the seconds of each experiment in a paper's full-size report.

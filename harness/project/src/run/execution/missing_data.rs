@@ -20,7 +20,7 @@ pub(crate) fn absent(datasets: &Datasets, name: &str) -> Option<Meta> {
 
 /// Warns if cells of a plan will be skipped, and names the command that fetches their datasets.
 pub(crate) fn warn(project: &Project, engine: &Engine, plan: &Plan<'_>) {
-    if let Some(missing) = find(project, engine, plan, &plan.misses().collect::<Vec<_>>()) {
+    if let Some(missing) = find(project, engine, plan, &plan.skipped()) {
         project.warn(&format!(
             "{} will be skipped, because data is missing; {}",
             count(missing.cells, "cell"),

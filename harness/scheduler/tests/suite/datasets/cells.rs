@@ -68,7 +68,7 @@ fn cells_that_lack_their_data_are_expected_to_take_no_time() {
     for (table, cells_to_run) in [(None, 1), (Some(TABLE), 2)] {
         write(folder.path(), "absent", optional, table);
         let mut planned = plan(&engine(folder.path()), &manifest);
-        planned.assume(|_| Some(MINUTE));
+        planned.assume(&|_| Some(MINUTE));
         assert_eq!(planned.estimate(1).cpu, cells_to_run * MINUTE);
         planned.set_estimates(|_| Some(2 * MINUTE));
         assert_eq!(planned.estimate(1).cpu, cells_to_run * 2 * MINUTE);

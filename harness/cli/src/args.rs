@@ -75,7 +75,7 @@ fn with_call(command: clap::Command, call: &str) -> clap::Command {
     let Some(help) = command.get_after_help() else {
         return command;
     };
-    let help = help.to_string().replace("cargo reproduce", call);
+    let help = help.ansi().to_string().replace("cargo reproduce", call);
     command.after_help(help)
 }
 

@@ -117,8 +117,16 @@ impl Record {
     /// Fails if a project has the program's sources, but in another version.
     pub(crate) fn require_current(&self, project: &Project) -> Result<()> {
         let root = project.root();
-        if self.has_sources_in(root)
-            && let Some(file) = self.changes(root)?.files.first()
+        let has_package = |program: &Path| root.join(program).join("Cargo.toml").is_file();
+        if !self.program.is_some_and(has_package) {
+            return Ok(());
+        }
+
+        let changes = self.changes(root);
+        let is_current = changes.as_ref().is_ok_and(|it| it.files.is_empty());
+        if !is_current
+            && self.has_sources_in(root)
+            && let Some(file) = changes?.files.first()
         {
             bail!(
                 "this program is outdated: {file} differs from the text that was compiled; start it as \
@@ -128,16 +136,15 @@ impl Record {
         Ok(())
     }
 
-    /// Returns whether a folder has the program's package and most of its sources. A user's own workspace has a package
-    /// of the same name, but not those sources.
+    /// Returns whether a folder has most of the program's sources. A user's own workspace has a package of the same name,
+    /// but not those sources.
     fn has_sources_in(&self, root: &Path) -> bool {
-        let has_package = |program: &Path| root.join(program).join("Cargo.toml").is_file();
         let names = self
             .units
             .lines()
             .filter_map(|line| line.split('\t').nth(2));
         let present = names.clone().filter(|name| root.join(name).exists());
-        self.program.is_some_and(has_package) && 2 * present.count() > names.count()
+        2 * present.count() > names.count()
     }
 
     /// Returns the workspace's root and the command that builds and starts the program, if that one has started it.

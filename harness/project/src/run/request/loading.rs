@@ -8,7 +8,8 @@ use crate::workspace::{LoadedPaper, Project};
 
 impl Project {
     /// Loads the whole paper of a request that writes no report, if the request is for one experiment or for single
-    /// cells of the paper's own grid. Only that experiment is validated; the plan checks the axes of each cell.
+    /// cells of the paper's own grid. A whole experiment is validated. For single cells, the plan's check of their axes
+    /// suffices.
     pub(crate) fn load_for_part(&self, request: &RunRequest) -> Result<Option<LoadedPaper>> {
         let is_part = request.experiment.is_some() || request.cell.is_some();
         let has_input = request.with.is_some() || !request.data.is_empty();
@@ -18,8 +19,11 @@ impl Project {
         if !is_part || !is_own || !is_one {
             return Ok(None);
         }
-        let only = Some(request.experiment.as_slice());
-        Ok(self.load_without_pages(&request.papers, only)?.pop())
+        let only = match request.cell {
+            Some(_) => &[],
+            None => request.experiment.as_slice(),
+        };
+        Ok(self.load_without_pages(&request.papers, Some(only))?.pop())
     }
 
     /// Loads a request's papers with the on-request experiments that it names, and no others.

@@ -437,7 +437,10 @@ fn filter(
     if !is_changed && let Some(name) = &request.experiment {
         check_experiment(&manifest, request)?;
         restrict(&mut manifest, |experiment| experiment == name);
-        leave_untested(&mut manifest, size);
+        // Single cells judge no claim.
+        if request.cell.is_none() {
+            leave_untested(&mut manifest, size);
+        }
     }
     if let Some(claim) = claim {
         claim.restrict(&mut manifest)?;

@@ -132,6 +132,11 @@ impl Engine {
         self
     }
 
+    /// Stops using the results of [`Self::with_recorded`].
+    pub fn forget_recorded(&mut self) {
+        self.recorded.clear();
+    }
+
     /// Collects a plan's cached results for shipping; `None` unless every cell is cached.
     pub fn record(&self, plan: &Plan<'_>, sources: String) -> Option<Recorded> {
         Recorded::collect(&self.store, plan, sources)

@@ -12,7 +12,6 @@ use serde::Deserialize;
 use crate::frames::{Frames, Scenes};
 use crate::lanes::{LANES, Lanes, lanes};
 use crate::network::Network;
-use crate::recipe::MethodName;
 use crate::solvers::{Rule, Solver};
 use crate::training::{Method, Training};
 
@@ -20,7 +19,7 @@ use crate::training::{Method, Training};
 #[derive(Debug, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub(crate) struct TrainingSetup {
-    method: MethodName,
+    method: Method,
     pixels: BoundedInt<2, 1000>,
     /// The probability p that a pixel is textured.
     texture: Fraction,
@@ -67,24 +66,18 @@ impl Shared for TrainingSetup {
         let scenes = Scenes::new(pixels, *self.texture, *self.length);
         let network = Network::random(self.channels.size(), &mut setup.stream("weights")?);
 
-        let recipe = self.method.recipe(iterations, self.updates.size());
-        let mut training = Training::new(network, pixels, recipe.gradient);
+        let updates = self.method.updates(iterations, self.updates.size());
+        let mut training = Training::new(network, pixels, self.method.gradient(iterations));
         let rng = &mut setup.stream("training")?;
-        training.train(
-            &scenes,
-            self.batch.size(),
-            recipe.updates,
-            *self.step_size,
-            rng,
-        );
+        training.train(&scenes, self.batch.size(), updates, *self.step_size, rng);
 
         Ok(TrainedNetwork {
             stored_states: training.stored_states(),
             network: training.network,
             scenes,
-            evaluations: recipe.evaluations,
+            evaluations: self.method.evaluations(iterations),
             solve_evaluations: Method::Deq.evaluations(iterations),
-            passes: recipe.passes,
+            passes: updates * self.method.passes(iterations),
         })
     }
 

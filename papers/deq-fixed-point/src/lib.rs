@@ -5,7 +5,6 @@ mod experiments;
 pub mod frames;
 pub mod lanes;
 pub mod network;
-mod recipe;
 pub mod solvers;
 pub mod training;
 

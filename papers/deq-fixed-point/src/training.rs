@@ -228,6 +228,12 @@ pub enum Method {
     /// 3 unrolled steps from 0, with a loss at every step.
     #[serde(rename = "rnn-3")]
     Rnn3,
+    /// 24 unrolled steps from 0, with a loss at every step.
+    #[serde(rename = "rnn-24")]
+    Rnn24,
+    /// 24 steps from 0, backpropagating through the last three. They do not reach the fixed point.
+    #[serde(rename = "truncated-24")]
+    Truncated24,
 }
 
 /// The gradient estimator.
@@ -263,6 +269,8 @@ impl Method {
             Self::Exact => return Gradient::FixedPoint(iterations),
             Self::Rnn12 => vec![block(0, loss_weights(12))],
             Self::Rnn3 => vec![block(0, loss_weights(3))],
+            Self::Rnn24 => vec![block(0, loss_weights(24))],
+            Self::Truncated24 => return Self::Deq.gradient(24),
         })
     }
 
@@ -273,16 +281,19 @@ impl Method {
             Self::Deq | Self::OneStep => iterations + 6,
             Self::Corrections => iterations + 18,
             Self::Exact => 2 * iterations + 3,
-            Self::Rnn12 => 36,
-            Self::Rnn3 => 9,
+            // A differentiated step costs three passes.
+            Self::Rnn12 | Self::Rnn3 | Self::Rnn24 => 3 * self.evaluations(iterations),
+            Self::Truncated24 => Self::Deq.passes(24),
         }
     }
 
-    /// Returns the number of updates when DEQ makes `updates`. The 12-step network gets the same
-    /// number of passes as DEQ.
+    /// Returns the number of updates when DEQ makes `updates`. The networks of 12 and 24 steps
+    /// get the same number of passes as DEQ.
     pub const fn updates(self, iterations: usize, updates: usize) -> usize {
         match self {
-            Self::Rnn12 => updates * Self::Deq.passes(iterations) / self.passes(iterations),
+            Self::Rnn12 | Self::Rnn24 | Self::Truncated24 => {
+                updates * Self::Deq.passes(iterations) / self.passes(iterations)
+            }
             _ => updates,
         }
     }
@@ -293,13 +304,14 @@ impl Method {
         match self {
             Self::Rnn12 => 12,
             Self::Rnn3 => 3,
+            Self::Rnn24 | Self::Truncated24 => 24,
             _ => iterations * 3 / 2,
         }
     }
 }
 
 /// Returns the loss weights …, 0.8², 0.8, 1.
-pub(crate) fn loss_weights(count: usize) -> Vec<f64> {
+fn loss_weights(count: usize) -> Vec<f64> {
     let mut weights = vec![1.0; count];
     for index in (1..count).rev() {
         weights[index - 1] = 0.8 * weights[index];

@@ -16,8 +16,7 @@ use serde::Deserialize;
 use crate::fractional::{Factors as L1Coefficients, stability_limit};
 use crate::network::{Kind as UpdateRule, Layers as LayerInitialisation, Network, Passes};
 use crate::recursion::{Dissipative, Recursion, critical_factor, draw_normal};
-use crate::training::Training;
-use crate::treatment::Treatment;
+use crate::training::{StepSizes, Training};
 use crate::waves;
 
 const IMAGES: usize = 1797;
@@ -42,7 +41,7 @@ pub(crate) struct NetworkTraining {
     problems: BoundedInt<1, 100>,
     /// The learning rate η.
     rate: Positive,
-    step_sizes: Treatment,
+    step_sizes: StepSizes,
     /// The learning rate of learned steps relative to η. The default depends on `step_sizes`.
     step_rate: Option<NonNegative>,
     /// The horizon T: the initial sum of the small steps, or the initial size of each large step.
@@ -108,12 +107,7 @@ impl NetworkTraining {
                 self.draw::<T>(cell, &mut cell.substream("data", &name)?)?;
             let examples = training_set.examples();
             let network = self.draw_network(cell, &name)?;
-            let mut training = Training::new(
-                network,
-                self.step_sizes.step_sizes(),
-                examples,
-                self.batch.size(),
-            );
+            let mut training = Training::new(network, self.step_sizes, examples, self.batch.size());
             if let Some(step_rate) = self.step_rate {
                 training.step_rate = *step_rate;
             }
@@ -160,10 +154,7 @@ impl NetworkTraining {
         name: &str,
     ) -> Result<Network<T>, CellError> {
         let rng = &mut cell.substream("first-steps", name)?;
-        let steps = self
-            .step_sizes
-            .step_sizes()
-            .start(*self.horizon, self.depth.size(), rng);
+        let steps = self.step_sizes.start(*self.horizon, self.depth.size(), rng);
         let widths = match self.data {
             DataKind::Digits => [PIXELS, self.width.size(), DIGITS],
             DataKind::Waves => [2 * waves::FREQUENCIES, self.width.size(), waves::LAYERS],

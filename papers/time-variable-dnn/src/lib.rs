@@ -7,7 +7,6 @@ pub mod network;
 pub mod recursion;
 mod statistics;
 pub mod training;
-mod treatment;
 pub mod waves;
 
 use harness_cell::{Paper, Runner};

@@ -10,7 +10,7 @@ use harness_numerics::products::{View, add_product};
 use harness_numerics::random::standard_normal;
 use harness_numerics::real::Real;
 use kit_nets::Activation;
-use kit_nets::affine::{add_bias_gradient, add_input_gradient, add_weights_gradient};
+use kit_nets::affine::{add_bias_gradient, add_input_gradient, add_weights_gradient, affine};
 use rand::Rng;
 use serde::Deserialize;
 
@@ -65,15 +65,11 @@ impl AffineMap {
 
     fn apply<T: Real>(&self, parameters: &[T], values: &[Vec<T>], out: &mut Vec<T>) {
         let (width, columns) = self.shape;
-        out.clear();
-        // Broadcast the bias to every row by doubling.
-        let size = values[self.sources.start].len() / width * columns;
-        out.extend_from_slice(&parameters[self.bias()][..columns.min(size)]);
-        while out.len() < size {
-            out.extend_from_within(..out.len().min(size - out.len()));
-        }
+        let first = self.sources.start;
+        let (weights, bias) = (&parameters[self.weights(first)], &parameters[self.bias()]);
+        affine(&values[first], weights, bias, self.shape, out);
 
-        for source in self.sources.clone() {
+        for source in first + 1..self.sources.end {
             let weights = &parameters[self.weights(source)];
             add_product(
                 View::rows(&values[source], width),

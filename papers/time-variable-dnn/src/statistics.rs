@@ -32,11 +32,8 @@ fn number(label: &Axes, axis: &str) -> f64 {
 
 /// Returns the final loss of the run with the given `step-sizes`.
 fn loss_with(view: &CheckView<'_>, step_sizes: &str) -> f64 {
-    let expected = Value::from(step_sizes);
-    view.runs
-        .iter()
-        .find(|(label, _)| label.get("step-sizes") == Some(&expected))
-        .map_or(f64::NAN, |(_, run)| final_loss(run))
+    let run = view.find(&Axes::new().with("step-sizes", step_sizes));
+    run.map_or(f64::NAN, final_loss)
 }
 
 /// Returns the fraction of the gain from per-layer step sizes that one shared step size achieves.

@@ -3,8 +3,6 @@
 //! Numbered comments quote the pseudo-code of the paper's page. Its lines 3 to 5 are
 //! [`Network::forward`].
 
-use std::mem::take;
-
 use harness_numerics::kernels::vectorised_call;
 use harness_numerics::random::uniform;
 use harness_numerics::real::Real;
@@ -20,6 +18,9 @@ use crate::network::{Network, Passes};
 /// The lower bound on learned step sizes. Negative steps would let a network of any horizon match
 /// one with a longer horizon.
 const MIN_STEP: f64 = 1e-4;
+
+/// The factor by which scheduled steps grow. Learned steps grow about as much on digits.
+const GROWTH: f64 = 4.0;
 
 /// Training state.
 #[derive(Clone, Debug)]
@@ -43,8 +44,8 @@ pub struct Training<'a, T> {
 impl<'a, T: Real> Training<'a, T> {
     /// Trains for one epoch.
     pub fn epoch(&mut self, rate: f64, rng: &mut impl Rng) {
-        set_rate(&mut self.weights_adam, rate);
-        set_rate(&mut self.steps_adam, rate * self.step_rate);
+        self.weights_adam.set_step_size(rate);
+        self.steps_adam.set_step_size(rate * self.step_rate);
 
         // 2: for each mini-batch x:
         loop {
@@ -83,7 +84,7 @@ impl<'a, T: Real> Training<'a, T> {
             #[inline(always)]
             || adam.update(0, parameters, &passes.gradient),
         );
-        if !matches!(self.step_sizes, StepSizes::Fixed | StepSizes::FixedLarge) {
+        if self.step_sizes.relative_rate() > 0.0 {
             self.update_step_sizes();
         }
     }
@@ -172,6 +173,8 @@ pub enum StepSizes {
     LearnedLarge,
     /// Like `LearnedLarge`, starting from uniform values between 0 and T, as in the authors' code.
     LearnedRandom,
+    /// Not learned, but raised linearly from T/L in the first epoch to 4T/L in the last.
+    Scheduled,
 }
 
 impl StepSizes {
@@ -187,18 +190,20 @@ impl StepSizes {
             .collect()
     }
 
+    /// Sets scheduled steps for an epoch, which is counted from 0. Other steps are left unchanged.
+    pub(crate) fn schedule(self, steps: &mut [f64], horizon: f64, epoch: u64, epochs: u64) {
+        if self == Self::Scheduled {
+            let progress = epoch as f64 / (epochs - 1).max(1) as f64;
+            steps.fill(horizon / steps.len() as f64 * (1.0 + (GROWTH - 1.0) * progress));
+        }
+    }
+
     /// Returns the learning rate of the step sizes relative to that of the weights.
     const fn relative_rate(self) -> f64 {
         match self {
-            Self::Fixed | Self::FixedLarge => 0.0,
+            Self::Fixed | Self::FixedLarge | Self::Scheduled => 0.0,
             Self::Learned | Self::Shared | Self::SumKept => 1.0,
             Self::LearnedLarge | Self::LearnedRandom => 10.0,
         }
     }
-}
-
-/// Changes Adam's learning rate, keeping its state.
-fn set_rate<T: Real>(adam: &mut Adam<T>, rate: f64) {
-    let moments = (take(&mut adam.first), take(&mut adam.second));
-    *adam = Adam::new(0, rate, Betas::DEFAULT, 1e-8).resumed(adam.steps(), moments);
 }

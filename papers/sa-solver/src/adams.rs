@@ -25,13 +25,15 @@ pub struct Adams {
     /// Whether the last steps keep the full order. Otherwise their order falls to 1, and the last
     /// step needs no evaluation.
     pub full_order: bool,
+    /// Whether to follow the `few_steps` mode of the authors' code, which they recommend. It rescales
+    /// two-point steps and takes the last step with τ = 0.
+    pub few_steps: bool,
 }
 
 impl Adams {
-    /// Integrates x along the grid. `few_steps` selects the variant of [`Adams::solve_few_steps`].
-    fn integrate(
+    /// Integrates x along the grid. `fill_normal` fills a slice with standard normal numbers.
+    pub fn solve(
         &self,
-        few_steps: bool,
         grid: &[f64],
         denoiser: &dyn Denoiser,
         fill_normal: &mut dyn FnMut(&mut [f64]),
@@ -48,7 +50,7 @@ impl Adams {
         for n in 1..=last {
             let (s, t) = (grid[n - 1], grid[n]);
             let max_order = if self.full_order { n } else { last - n + 1 };
-            let sde = if few_steps && n == last {
+            let sde = if self.few_steps && n == last {
                 Sde::new(0.0)
             } else {
                 self.sde
@@ -68,7 +70,7 @@ impl Adams {
             // 5: x ← b + I(3)
             let nodes = self.predictor.min(n).min(max_order);
             x.copy_from_slice(&base);
-            step.add_integral(few_steps, &grid[n - nodes..n], [s, t], &history, x);
+            step.add_integral(&grid[n - nodes..n], [s, t], &history, x);
             if n == last && !self.full_order {
                 return;
             }
@@ -81,35 +83,9 @@ impl Adams {
             if self.corrector > 0 {
                 let nodes = self.corrector.min(n + 1).min(max_order + 1);
                 x.copy_from_slice(&base);
-                step.add_integral(few_steps, &grid[n + 1 - nodes..=n], [s, t], &history, x);
+                step.add_integral(&grid[n + 1 - nodes..=n], [s, t], &history, x);
             }
         }
-    }
-
-    /// Integrates x along the grid with the plain Adams coefficients and the same τ in every step.
-    /// `fill_normal` fills a slice with standard normal numbers.
-    pub fn solve(
-        &self,
-        grid: &[f64],
-        denoiser: &dyn Denoiser,
-        fill_normal: &mut dyn FnMut(&mut [f64]),
-        x: &mut [f64],
-    ) {
-        let few_steps = false;
-        self.integrate(few_steps, grid, denoiser, fill_normal, x);
-    }
-
-    /// Integrates x like the `few_steps` mode of the authors' code, which they recommend. Unlike
-    /// [`solve`](Self::solve), it rescales two-point steps and takes the last step with τ = 0.
-    pub fn solve_few_steps(
-        &self,
-        grid: &[f64],
-        denoiser: &dyn Denoiser,
-        fill_normal: &mut dyn FnMut(&mut [f64]),
-        x: &mut [f64],
-    ) {
-        let few_steps = true;
-        self.integrate(few_steps, grid, denoiser, fill_normal, x);
     }
 
     fn evaluate(&self, lambda: f64, denoiser: &dyn Denoiser, x: &[f64], out: &mut [f64]) {
@@ -139,18 +115,11 @@ impl Adams {
     }
 
     /// Adds the integral from s to t of the polynomial through the latest evaluations, at `nodes`.
-    fn add_integral(
-        &self,
-        few_steps: bool,
-        nodes: &[f64],
-        step: [f64; 2],
-        history: &[Vec<f64>],
-        x: &mut [f64],
-    ) {
+    fn add_integral(&self, nodes: &[f64], step: [f64; 2], history: &[Vec<f64>], x: &mut [f64]) {
         for (index, values) in history[..nodes.len()].iter().rev().enumerate() {
             axpy(self.coefficient(nodes, index, step), values, x);
         }
-        if few_steps {
+        if self.few_steps {
             self.add_rescaling(nodes, step, history, x);
         }
     }

@@ -1,6 +1,11 @@
 //! Denoisers x̂(x, λ) = E[data | α·data + σ·noise = x], exact and perturbed.
 //! Here λ = ln(α/σ).
 
+#![expect(
+    clippy::inline_always,
+    reason = "compiled for wider vectors by `denoise`"
+)]
+
 use std::f64::consts::{FRAC_1_PI, PI, SQRT_2};
 
 use harness_numerics::elementary::exp_of_nonpositive;
@@ -11,7 +16,7 @@ use libm::log;
 use rand_chacha::ChaCha8Rng;
 use serde::Deserialize;
 
-use crate::methods::{Sampler, SolverVariant};
+use crate::methods::Sampler;
 use crate::mixture::Mixture;
 use crate::schedule::{Grid, noise, signal};
 
@@ -37,10 +42,6 @@ struct Posterior {
 impl Posterior {
     /// Returns the logarithm of the component's unnormalised probability.
     #[inline(always)]
-    #[expect(
-        clippy::inline_always,
-        reason = "compiled for wider vectors by `denoise`"
-    )]
     fn log_probability(&self, x: f64) -> f64 {
         let distance = x - self.centre;
         self.offset - self.precision * distance * distance
@@ -84,10 +85,6 @@ impl Denoiser for Mixture {
 }
 
 #[inline(always)]
-#[expect(
-    clippy::inline_always,
-    reason = "compiled for wider vectors by `denoise`"
-)]
 fn posterior_mean(posteriors: &[Posterior], x: &[f64; LANES]) -> [f64; LANES] {
     // The weights are a softmax. Subtracting the largest logarithm keeps them in range.
     let mut max_log = [f64::NEG_INFINITY; LANES];
@@ -195,10 +192,6 @@ impl Denoiser for Erroneous<'_> {
 
 /// Returns sin x, to within 1e-9 for |x| < 1000.
 #[inline(always)]
-#[expect(
-    clippy::inline_always,
-    reason = "compiled for wider vectors by `denoise`"
-)]
 pub fn sine(x: f64) -> f64 {
     let half_turns = x * FRAC_1_PI;
     let nearest = half_turns.round_ties_even();
@@ -244,21 +237,10 @@ impl Gaussians {
             .map(move |variance| signal * signal * variance + noise * noise)
     }
 
-    /// Returns the sampler's output variance and the target variance for each coordinate.
-    pub fn variances(&self, sampler: &Sampler, grid: Grid, steps: usize) -> Vec<[f64; 2]> {
-        self.variant_variances(SolverVariant::Plain, sampler, grid, steps)
-    }
-
     /// Returns `[sampled variance, target variance]` for each coordinate. The output is linear in
     /// the initial point and the noise, so its variance is the sum of the squared coefficients.
-    fn variant_variances(
-        &self,
-        mode: SolverVariant,
-        sampler: &Sampler,
-        grid: Grid,
-        steps: usize,
-    ) -> Vec<[f64; 2]> {
-        let points = mode.points(grid, steps);
+    pub fn variances(&self, sampler: &Sampler, grid: Grid, steps: usize) -> Vec<[f64; 2]> {
+        let points = sampler.mode.points(grid, steps);
         let width = points.len();
         let mut x = vec![0.0; width * self.0.len()];
         for (row, start) in x.chunks_exact_mut(width).zip(self.noisy(points[0])) {
@@ -274,7 +256,7 @@ impl Gaussians {
                 row[step] = 1.0;
             }
         };
-        sampler.sample_variant(mode, grid, steps, self, &mut unit_noise, &mut x);
+        sampler.sample(grid, steps, self, &mut unit_noise, &mut x);
 
         x.chunks_exact(width)
             .map(norm)
@@ -286,17 +268,7 @@ impl Gaussians {
     /// Returns the Fréchet distance from the target, divided by the square root of its total
     /// variance.
     pub fn error(&self, sampler: &Sampler, grid: Grid, steps: usize) -> f64 {
-        self.variant_error(SolverVariant::Plain, sampler, grid, steps)
-    }
-
-    pub(crate) fn variant_error(
-        &self,
-        mode: SolverVariant,
-        sampler: &Sampler,
-        grid: Grid,
-        steps: usize,
-    ) -> f64 {
-        let variances = self.variant_variances(mode, sampler, grid, steps);
+        let variances = self.variances(sampler, grid, steps);
         let squares = variances.iter().map(|[variance, target]| {
             let difference = variance.sqrt() - target.sqrt();
             difference * difference

@@ -95,6 +95,7 @@ impl ReferenceSolution {
             sde,
             prediction: Prediction::Data,
             full_order: true,
+            mode: SolverVariant::Plain,
         };
         let steps = fine_steps / merged_steps;
         let mut x = self.start.clone();
@@ -310,6 +311,7 @@ impl Experiment for SamplingDistance {
             sde,
             prediction: self.prediction,
             full_order: self.full_order,
+            mode: self.mode,
         };
 
         let grids = self.grid.map_or(Grid::ALL.to_vec(), |grid| vec![grid]);
@@ -317,7 +319,7 @@ impl Experiment for SamplingDistance {
         for grid in grids {
             let error = match &*target {
                 TargetDistribution::Gaussians(data) => {
-                    data.variant_error(self.mode, &sampler, grid, self.steps.size())
+                    data.error(&sampler, grid, self.steps.size())
                 }
                 TargetDistribution::Mixture {
                     mixture,
@@ -359,14 +361,7 @@ impl SamplingDistance {
             let mut errors = cell.substream("errors", &format!("draw={draw}"))?;
             let denoiser = PerturbedDenoiser::draw(mixture, self.errors, &mut errors);
             let mut x = start.to_vec();
-            sampler.sample_variant(
-                self.mode,
-                grid,
-                self.steps.size(),
-                &denoiser,
-                &mut fill_normal,
-                &mut x,
-            );
+            sampler.sample(grid, self.steps.size(), &denoiser, &mut fill_normal, &mut x);
             logarithms += log(wasserstein(&mut x, end));
         }
         Ok(exp(logarithms / draws as f64))

@@ -41,21 +41,9 @@ impl SaSolver {
             predictor: 3,
             corrector: 4,
             full_order: false,
+            few_steps: true,
         };
         Self { lambdas, adams }
-    }
-
-    /// Sets how many evaluations the predictor and the corrector interpolate. A `corrector` of 0
-    /// disables it; (1, 0) with τ = 0 is DDIM.
-    ///
-    /// # Panics
-    /// If `predictor` is 0.
-    #[must_use]
-    pub fn with_orders(mut self, predictor: usize, corrector: usize) -> Self {
-        assert!(predictor > 0, "the predictor needs at least one evaluation");
-        self.adams.predictor = predictor;
-        self.adams.corrector = corrector;
-        self
     }
 
     /// Draws `length` standard normal numbers and transports them to the data distribution.
@@ -75,7 +63,7 @@ impl SaSolver {
 
         let denoiser = ClosureDenoiser(RefCell::new(denoiser));
         self.adams
-            .solve_few_steps(&self.lambdas, &denoiser, &mut fill_normal, &mut x);
+            .solve(&self.lambdas, &denoiser, &mut fill_normal, &mut x);
         x
     }
 }
@@ -100,7 +88,8 @@ mod tests {
             inputs.push(x[0]);
             out[0] = 0.5 * x[0];
         };
-        let solver = SaSolver::new(vec![-1.0, 0.0, 2.0], 0.0).with_orders(1, 0);
+        let mut solver = SaSolver::new(vec![-1.0, 0.0, 2.0], 0.0);
+        (solver.adams.predictor, solver.adams.corrector) = (1, 0);
         let end = solver.sample(denoiser, 1, 0)[0];
         let ddim =
             |s, t, x: f64| signal(t) * 0.5 * x + noise(t) * (x - signal(s) * 0.5 * x) / noise(s);

@@ -48,11 +48,11 @@ pub enum Method {
 /// The variant of the Adams methods and of the grids.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-pub(crate) enum SolverVariant {
-    /// [`Adams::solve`] on [`Grid::points`].
+pub enum SolverVariant {
+    /// The plain Adams coefficients and the same τ in every step, on [`Grid::points`].
     #[default]
     Plain,
-    /// [`Adams::solve_few_steps`] on [`Grid::released_points`], as in the authors' code.
+    /// [`Adams::few_steps`] on [`Grid::released_points`], as in the authors' code.
     Released,
 }
 
@@ -76,11 +76,14 @@ pub struct Sampler {
     pub prediction: Prediction,
     /// See [`Adams`].
     pub full_order: bool,
+    /// The variant of the solver and of its grid.
+    pub mode: SolverVariant,
 }
 
 impl Sampler {
     /// Transports x from noise to data with `steps` denoiser evaluations (one more with
-    /// `full_order`). `fill_normal` fills a slice with standard normal numbers.
+    /// `full_order`). Heun's method evaluates the denoiser twice per step, so it takes half as many
+    /// steps, rounded up. `fill_normal` fills a slice with standard normal numbers.
     pub fn sample(
         &self,
         grid: Grid,
@@ -89,26 +92,12 @@ impl Sampler {
         fill_normal: &mut dyn FnMut(&mut [f64]),
         x: &mut [f64],
     ) {
-        self.sample_variant(SolverVariant::Plain, grid, steps, denoiser, fill_normal, x);
-    }
-
-    /// Runs the chosen solver on `x` in place. Heun's method evaluates the denoiser twice per step,
-    /// so it takes half as many steps, rounded up.
-    pub(crate) fn sample_variant(
-        &self,
-        mode: SolverVariant,
-        grid: Grid,
-        steps: usize,
-        denoiser: &dyn Denoiser,
-        fill_normal: &mut dyn FnMut(&mut [f64]),
-        x: &mut [f64],
-    ) {
-        let points = mode.points(grid, steps);
+        let points = self.mode.points(grid, steps);
         let (predictor, corrector) = match self.method {
             Method::Nothing => return,
             Method::Dpm2M => return dpm_multistep(2, &points, denoiser, x),
             Method::Dpm3M => return dpm_multistep(3, &points, denoiser, x),
-            Method::Heun => return heun(&mode.points(grid, steps.div_ceil(2)), denoiser, x),
+            Method::Heun => return heun(&self.mode.points(grid, steps.div_ceil(2)), denoiser, x),
             Method::EulerMaruyama => {
                 return euler_maruyama(self.sde, &points, denoiser, fill_normal, x);
             }
@@ -128,11 +117,9 @@ impl Sampler {
             predictor,
             corrector,
             full_order: self.full_order,
+            few_steps: self.mode == SolverVariant::Released,
         };
-        match mode {
-            SolverVariant::Plain => adams.solve(&points, denoiser, fill_normal, x),
-            SolverVariant::Released => adams.solve_few_steps(&points, denoiser, fill_normal, x),
-        }
+        adams.solve(&points, denoiser, fill_normal, x);
     }
 }
 

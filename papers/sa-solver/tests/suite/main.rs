@@ -12,7 +12,7 @@ use rand_chacha::ChaCha8Rng;
 use sa_solver::PAPER;
 use sa_solver::adams::{Adams, Prediction, Sde};
 use sa_solver::denoisers::{Denoiser, Gaussians, sine};
-use sa_solver::methods::{Method, Sampler};
+use sa_solver::methods::{Method, Sampler, SolverVariant};
 use sa_solver::mixture::{Component, Mixture, wasserstein};
 use sa_solver::schedule::{Grid, LAST, at_time, noise, signal};
 
@@ -23,6 +23,7 @@ fn adams(level: f64, prediction: Prediction, predictor: usize, corrector: usize)
         predictor,
         corrector,
         full_order: false,
+        few_steps: false,
     }
 }
 
@@ -32,6 +33,7 @@ fn sampler(method: Method, level: f64) -> Sampler {
         sde: Sde::new(level),
         prediction: Prediction::Data,
         full_order: false,
+        mode: SolverVariant::Plain,
     }
 }
 

@@ -29,8 +29,9 @@ fn the_few_steps_mode_matches_the_authors() {
             step += 1.0;
             out.copy_from_slice(&[sin(step), cos(step)]);
         };
-        let solver = adams(tau, prediction, predictor, corrector);
-        solver.solve_few_steps(&Grid::Time.points(8), &two_modes(), &mut noise, &mut x);
+        let mut solver = adams(tau, prediction, predictor, corrector);
+        solver.few_steps = true;
+        solver.solve(&Grid::Time.points(8), &two_modes(), &mut noise, &mut x);
         near(&x, &expected, 1e-8);
     }
 }

@@ -94,10 +94,8 @@ impl Settings {
             "wrong-drift=true" => solver.sde.pull = 0.0,
             _ => {}
         }
-        match self.mode {
-            "released" => solver.solve_few_steps(&points, denoiser, draw, x),
-            _ => solver.solve(&points, denoiser, draw, x),
-        }
+        solver.few_steps = self.mode == "released";
+        solver.solve(&points, denoiser, draw, x);
     }
 }
 

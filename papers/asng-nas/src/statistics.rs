@@ -1,6 +1,6 @@
 //! A custom statistic for this paper's claims.
 
-use harness_cell::{Check, CheckView, Value};
+use harness_cell::{Axes, Check, CheckView};
 
 pub(crate) const CUSTOM_STATISTICS: &[Check] = &[Check {
     name: "gap-closed",
@@ -15,9 +15,6 @@ fn gap_closed(view: &CheckView<'_>) -> f64 {
 }
 
 fn error(view: &CheckView<'_>, choice: &str) -> f64 {
-    let choice = Value::from(choice);
-    view.runs
-        .iter()
-        .find(|(axes, _)| axes.get("choice") == Some(&choice))
-        .map_or(f64::NAN, |(_, run)| run.records.scalars["error"])
+    let run = view.find(&Axes::new().with("choice", choice));
+    run.map_or(f64::NAN, |run| run.records.scalars["error"])
 }

@@ -20,7 +20,7 @@ use std::array::from_fn;
 
 pub use self::baselines::{Adaptive, Plain, Product, tuned};
 use self::lanes::{Lanes, lanes, sum_lanes, sum_of_squares};
-pub use self::run::{Run, Step, fastest, race};
+pub use self::run::{Run, Step, race};
 use crate::problem::Problem;
 
 impl Step for Normalised {

@@ -101,11 +101,6 @@ impl Student {
         8 * (test + self.inputs.len() + self.targets.len() + self.start.len())
     }
 
-    /// Trains the network and returns only the loss of [`Student::scores`].
-    pub fn train(&self, training: &Training, rng: &mut impl Rng) -> f64 {
-        self.scores(training, rng).loss
-    }
-
     /// Trains from the initial parameters, reshuffling in each epoch, and returns the scores.
     pub fn scores(&self, training: &Training, rng: &mut impl Rng) -> Scores {
         let samples = Examples {

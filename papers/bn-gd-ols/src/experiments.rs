@@ -141,7 +141,7 @@ impl ConvergenceAtAnyRate {
             (Some(dimension), Some(condition), Some(fraction)) => {
                 Problem::outlier(dimension, condition, *fraction, rng)
             }
-            _ => Problem::any_with(dimension, condition, rng),
+            _ => Problem::any(dimension, condition, rng),
         }
     }
 }

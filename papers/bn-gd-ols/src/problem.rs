@@ -79,18 +79,9 @@ impl Problem {
         }
     }
 
-    /// Draws a fully random problem: d from 5 to 50, κ from 3 to 100, a random spectrum, and |u|
-    /// and |w₀| from 0.1 to 10.
-    pub fn any(rng: &mut impl Rng) -> Self {
-        Self::any_with(None, None, rng)
-    }
-
-    /// Like [`Problem::any`], but a given d or κ replaces the drawn one.
-    pub(crate) fn any_with(
-        dimension: Option<usize>,
-        condition: Option<f64>,
-        rng: &mut impl Rng,
-    ) -> Self {
+    /// Draws a random problem: d from 5 to 50, κ from 3 to 100, a random spectrum, and |u| and |w₀|
+    /// from 0.1 to 10. A given d or κ replaces the drawn one.
+    pub fn any(dimension: Option<usize>, condition: Option<f64>, rng: &mut impl Rng) -> Self {
         let drawn_dimension = (5.0 * pow(10.0, unit(rng))).round() as usize;
         let drawn_condition = pow(10.0, 0.5 + 1.5 * unit(rng));
         let dimension = dimension.unwrap_or(drawn_dimension);

@@ -1,5 +1,10 @@
 //! Clients with quadratic losses, whose local steps have a closed form.
 
+#![expect(
+    clippy::inline_always,
+    reason = "must be inlined into code that is compiled for wider vectors"
+)]
+
 use harness_numerics::kernels::vectorised_call;
 use libm::sqrt;
 
@@ -110,10 +115,6 @@ pub struct Packed {
 
 /// Returns one coordinate of the gradients of 16 clients.
 #[inline(always)]
-#[expect(
-    clippy::inline_always,
-    reason = "must be inlined into code that is compiled for wider vectors"
-)]
 fn gradients<const HAS_OFFSETS: bool>(
     h: &[f64; LANES],
     offset: &[f64; LANES],
@@ -163,10 +164,6 @@ impl Packed {
 
     /// Sums the bounded gradients.
     #[inline(always)]
-    #[expect(
-        clippy::inline_always,
-        reason = "must be inlined into code that is compiled for wider vectors"
-    )]
     fn sum<const HAS_OFFSETS: bool>(&mut self, weights: &[f64], bound: Bound) {
         self.sums.fill([0.0; LANES]);
         let dimension = weights.len();

@@ -146,12 +146,7 @@ pub struct Tuned {
 }
 
 impl<C: Clients> Training<'_, C> {
-    /// Trains and returns the final weights for each draw.
-    pub fn run(&mut self, step_size: f64) -> Vec<Vec<f64>> {
-        self.run_together(&[step_size]).remove(0)
-    }
-
-    /// Like [`Training::run`], for 1 to [`TOGETHER`] step sizes at once.
+    /// Trains with 1 to [`TOGETHER`] step sizes at once. Returns the final weights by step size and draw.
     fn run_together(&mut self, step_sizes: &[f64]) -> Vec<Vec<Vec<f64>>> {
         let mut ends = vec![Vec::new(); step_sizes.len()];
         for draw in self.draws {

@@ -6,7 +6,7 @@ use serde::Deserialize;
 
 use crate::noise::fill_normal;
 use crate::pprs::{Momentum, Pprs, sweep_ticks};
-use crate::regression::{Error, Regression};
+use crate::regression::{Error, Regression, check_budget};
 
 const INITIAL_STEP_SIZES: [f64; 5] = [0.03, 0.1, 0.3, 1.0, 3.0];
 
@@ -42,15 +42,7 @@ enum Method {
 
 impl Experiment for DecayingSteps {
     fn validate(&self) -> Result<(), AxisError> {
-        let min = sweep_ticks(COPIES, *self.stages);
-        if *self.budget >= min {
-            return Ok(());
-        }
-        let message = format!(
-            "{} is too small: one sweep takes {min} ticks with this value of `stages`",
-            *self.budget
-        );
-        Err(AxisError::invalid("budget", message))
+        check_budget(*self.budget, COPIES, *self.stages)
     }
 
     fn run(&self, cell: &CellContext<'_>) -> CellResult {

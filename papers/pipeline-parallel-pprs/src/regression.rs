@@ -201,18 +201,21 @@ enum Method {
     Polyak,
 }
 
+/// Checks that one sweep of `points` points fits in the budget.
+pub(crate) fn check_budget(budget: u64, points: u64, stages: u64) -> Result<(), AxisError> {
+    let min = sweep_ticks(points, stages);
+    if budget >= min {
+        return Ok(());
+    }
+    let message =
+        format!("{budget} is too small: one sweep takes {min} ticks with this value of `stages`");
+    Err(AxisError::invalid("budget", message))
+}
+
 impl Experiment for EqualTimeComparison {
     fn validate(&self) -> Result<(), AxisError> {
         // The shortest sweep of PPRS has two points.
-        let min = sweep_ticks(2, *self.stages);
-        if *self.budget >= min {
-            return Ok(());
-        }
-        let message = format!(
-            "{} is too small: one sweep takes {min} ticks with this value of `stages`",
-            *self.budget
-        );
-        Err(AxisError::invalid("budget", message))
+        check_budget(*self.budget, 2, *self.stages)
     }
 
     fn run(&self, cell: &CellContext<'_>) -> CellResult {

@@ -143,70 +143,48 @@ impl Task for Ratings {
 /// An experiment with the ratings in place of synthetic data.
 #[derive(Debug, Deserialize)]
 #[serde(transparent)]
-pub(crate) struct OnRatings<E>(E);
+pub(crate) struct OnRatings<E, const IS_MATCHED: bool = false>(E);
 
-fn on_ratings(cell: &CellContext<'_>, run: impl FnOnce(&mut Ratings) -> CellResult) -> CellResult {
+fn on_ratings(
+    cell: &CellContext<'_>,
+    is_matched: bool,
+    run: impl FnOnce(&Ratings) -> CellResult,
+) -> CellResult {
     let Some(mut ratings) = Ratings::split(cell.dataset(DATASET)?, &mut cell.stream("data")?)
     else {
         return Ok(refusal());
     };
-    run(&mut ratings)
+    if is_matched {
+        ratings.match_popularity(&mut cell.stream("compared")?);
+    }
+    run(&ratings)
 }
 
-impl Experiment for OnRatings<ExamplesToTarget> {
+impl<const IS_MATCHED: bool> Experiment for OnRatings<ExamplesToTarget, IS_MATCHED> {
     fn datasets(&self) -> Vec<&'static str> {
         vec![DATASET]
     }
 
     fn run(&self, cell: &CellContext<'_>) -> CellResult {
-        on_ratings(cell, |ratings| {
+        on_ratings(cell, IS_MATCHED, |ratings| {
             cell.scalar("quality", self.0.run_on(cell, ratings)?)?;
             Ok(Outcome::Done)
         })
     }
 }
 
-impl Experiment for OnRatings<BudgetSweep> {
+impl<const IS_MATCHED: bool> Experiment for OnRatings<BudgetSweep, IS_MATCHED> {
     fn datasets(&self) -> Vec<&'static str> {
         vec![DATASET]
     }
 
     fn run(&self, cell: &CellContext<'_>) -> CellResult {
-        on_ratings(cell, |ratings| self.0.run_on(cell, ratings))
+        on_ratings(cell, IS_MATCHED, |ratings| self.0.run_on(cell, ratings))
     }
 }
 
 /// Like [`OnRatings`], with negatives that are as popular as the held-out pairs.
-#[derive(Debug, Deserialize)]
-#[serde(transparent)]
-pub(crate) struct OnTastes<E>(E);
-
-impl Experiment for OnTastes<ExamplesToTarget> {
-    fn datasets(&self) -> Vec<&'static str> {
-        vec![DATASET]
-    }
-
-    fn run(&self, cell: &CellContext<'_>) -> CellResult {
-        on_ratings(cell, |ratings| {
-            ratings.match_popularity(&mut cell.stream("compared")?);
-            cell.scalar("quality", self.0.run_on(cell, ratings)?)?;
-            Ok(Outcome::Done)
-        })
-    }
-}
-
-impl Experiment for OnTastes<BudgetSweep> {
-    fn datasets(&self) -> Vec<&'static str> {
-        vec![DATASET]
-    }
-
-    fn run(&self, cell: &CellContext<'_>) -> CellResult {
-        on_ratings(cell, |ratings| {
-            ratings.match_popularity(&mut cell.stream("compared")?);
-            self.0.run_on(cell, ratings)
-        })
-    }
-}
+pub(crate) type OnTastes<E> = OnRatings<E, true>;
 
 /// Rejects a user's table that does not hold enough ratings.
 #[derive(Debug, Deserialize)]

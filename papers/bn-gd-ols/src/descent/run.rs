@@ -90,16 +90,3 @@ pub fn race<S: Step>(runs: &mut [Run<S>], target: f64, max_steps: u64) -> Option
         },
     )
 }
-
-/// Returns the minimum number of steps over `rates`, abandoning each run once it cannot beat the
-/// best so far. `run(rate, limit)` must return the number of steps if it is at most `limit`.
-pub fn fastest(
-    rates: impl IntoIterator<Item = f64>,
-    max_steps: u64,
-    run: impl Fn(f64, u64) -> Option<u64>,
-) -> Option<u64> {
-    rates.into_iter().fold(None, |best: Option<u64>, rate| {
-        let limit = best.map_or(max_steps, |steps| steps.saturating_sub(1));
-        run(rate, limit).or(best)
-    })
-}

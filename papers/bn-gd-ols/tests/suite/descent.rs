@@ -1,6 +1,6 @@
 //! Tests against closed forms, reference values and a naive implementation.
 
-use bn_gd_ols::descent::{Adaptive, Normalised, Plain, Run, Step, fastest, race, tuned};
+use bn_gd_ols::descent::{Adaptive, Normalised, Plain, Run, Step, race, tuned};
 use bn_gd_ols::problem::{Problem, contraction, dot, log_spaced, scaled, window_formula};
 use harness_numerics::spectrum::symmetric_eigenvalues;
 
@@ -287,7 +287,7 @@ fn tuning_finds_the_fastest_of_all_thirty_rates() {
     for condition in [1.5, 3.0, 10.0, 30.0, 1000.0] {
         let problem = reference(10, condition);
         let rates = (70..=99).map(|x| f64::from(x) / 50.0 / problem.largest());
-        let steps = |rate, max_steps| Run::new(Plain::new(&problem, rate)).until(1e-10, max_steps);
-        assert_eq!(tuned(&problem, 1e-10), fastest(rates, 100_000, steps));
+        let steps = |rate| Run::new(Plain::new(&problem, rate)).until(1e-10, 100_000);
+        assert_eq!(tuned(&problem, 1e-10), rates.filter_map(steps).min());
     }
 }

@@ -203,7 +203,7 @@ fn the_network_follows_the_gradient_of_its_loss() {
         let samples = Labelled::of(&data, 16.0);
         let mut rng = ChaCha8Rng::seed_from_u64(9);
         let student = Student::new(&samples, HIDDEN, normalised, &mut rng);
-        let fast = student.train(&training, &mut rng);
+        let fast = student.scores(&training, &mut rng).loss;
         let slow = naive(&data, &training, normalised);
         assert!(
             (fast / slow - 1.0).abs() < 1e-6,

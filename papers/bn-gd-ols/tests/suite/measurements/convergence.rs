@@ -14,7 +14,7 @@ fn small_replicate() -> Cells {
     (0..1000)
         .map(|replicate| Cells::new(&PAPER).with_replicate(replicate))
         .find(|cells| {
-            let problem = Problem::any(&mut cells.stream("problem"));
+            let problem = Problem::any(None, None, &mut cells.stream("problem"));
             problem.target.len() <= 8 && (6.0..12.0).contains(&problem.condition())
         })
         .expect("a small problem")
@@ -24,7 +24,7 @@ fn small_replicate() -> Cells {
 fn the_worst_learning_rate_decides_the_excess_and_the_budget_used() {
     let cells = small_replicate();
     let mut rng = cells.stream("problem");
-    let problem = Problem::any(&mut rng);
+    let problem = Problem::any(None, None, &mut rng);
     let scale_rate = 0.2 * pow(4.0, unit(&mut rng));
 
     for method in ["normalised", "held", "one-rate", "plain"] {

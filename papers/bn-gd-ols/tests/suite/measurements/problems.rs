@@ -69,7 +69,7 @@ fn a_balanced_solution_has_random_signs_and_magnitudes_within_a_factor_of_three(
 fn a_fully_random_problem_has_log_uniform_sizes() {
     for seed in 0..8 {
         let mut rng = ChaCha8Rng::seed_from_u64(seed);
-        let problem = Problem::any(&mut rng.clone());
+        let problem = Problem::any(None, None, &mut rng.clone());
 
         let dimension = exp10(uniform(&mut rng, log10(5.0), log10(50.0))).round() as usize;
         let decades = uniform(&mut rng, 0.5, 2.0);

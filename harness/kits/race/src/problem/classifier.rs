@@ -29,7 +29,7 @@ pub const FASHION_SOFTMAX: ProblemSpec = spec::<3>();
 pub const FASHION_NETWORK: ProblemSpec = spec::<4>();
 
 /// The axis value, dataset and model of each.
-pub(super) static CLASSIFIERS: [(&str, &str, Model); 5] = [
+static CLASSIFIERS: [(&str, &str, Model); 5] = [
     ("logistic", "breast-cancer", Model::Logistic),
     ("softmax", "digits", Model::Softmax),
     ("network", "digits", Model::Network),
@@ -44,7 +44,7 @@ const fn spec<const INDEX: usize>() -> ProblemSpec {
     })
 }
 
-pub(super) fn prepare(
+fn prepare(
     setup: &Setup<'_, '_>,
     dataset: &str,
     model: Model,
@@ -86,7 +86,7 @@ pub enum Model {
 
 impl Model {
     /// Returns whether the loss is strongly convex, so that its minimum is computed.
-    pub(super) const fn is_penalised(self) -> bool {
+    const fn is_penalised(self) -> bool {
         matches!(self, Self::Logistic | Self::Softmax)
     }
 

@@ -4,7 +4,6 @@ mod classifier;
 mod layer;
 mod lbfgs;
 mod list;
-mod named;
 mod quadratic;
 mod user;
 
@@ -17,7 +16,6 @@ pub use self::layer::{Layer, LayerKind};
 pub use self::list::{
     ListedSetup, Prepare, Prepared, ProblemId, ProblemList, ProblemSpec, range_test_budget,
 };
-pub use self::named::{Problem, ProblemName, ProblemSetup};
 pub use self::quadratic::QUADRATIC;
 pub use self::user::{Inspection, inspect};
 

@@ -20,7 +20,7 @@ const DIMENSION: usize = 100;
 const NOISE: f64 = 0.6;
 
 #[derive(Debug)]
-pub(super) struct Quadratic {
+struct Quadratic {
     hessian: Vec<f64>,
     shapes: [Vec<usize>; 1],
 }
@@ -33,7 +33,7 @@ fn eigenvalues() -> impl Iterator<Item = f64> {
 
 impl Quadratic {
     /// Builds H in a fixed random basis, so that no method gains from the coordinate axes.
-    pub(super) fn new() -> Self {
+    fn new() -> Self {
         let mut rng = seeded(0, 0);
         let mut basis: Vec<Vec<f64>> = Vec::new();
         let mut hessian = vec![0.0; DIMENSION * DIMENSION];
@@ -57,29 +57,25 @@ impl Quadratic {
             shapes: [vec![DIMENSION]],
         }
     }
-
-    /// Draws the optimum too, so that neither shrinkage nor memorising it helps.
-    pub(super) fn begin(&self, seed: u64) -> QuadraticRun<'_> {
-        let mut rng = seeded(seed, 0);
-        QuadraticRun {
-            problem: self,
-            start: normal_vector(&mut rng, 1.0, DIMENSION),
-            optimum: normal_vector(&mut rng, 1.0, DIMENSION),
-        }
-    }
 }
 
 impl Prepared for Quadratic {
+    /// Draws the optimum too, so that neither shrinkage nor memorising it helps.
     fn begin<'a>(
         &'a self,
         seed: u64,
         _: CheckStop<'a>,
     ) -> Result<Box<dyn Objective + 'a>, CellError> {
-        Ok(Box::new(self.begin(seed)))
+        let mut rng = seeded(seed, 0);
+        Ok(Box::new(QuadraticRun {
+            problem: self,
+            start: normal_vector(&mut rng, 1.0, DIMENSION),
+            optimum: normal_vector(&mut rng, 1.0, DIMENSION),
+        }))
     }
 }
 
-pub(super) struct QuadraticRun<'a> {
+struct QuadraticRun<'a> {
     problem: &'a Quadratic,
     start: Vec<f64>,
     optimum: Vec<f64>,

@@ -2,11 +2,14 @@
 
 import math
 
-import adagrad_norm
 import numpy as np
-from work import Peer
+from work import Peer, Work
 
 from compiled import compiled
+
+WORK = Work(
+    "ripple", "doublings=15 method=norm noise=1 start=0.1 step-size=1", "mean-gradient", within=0.5, replicates=4
+)
 
 
 @compiled
@@ -41,4 +44,4 @@ def run(rng: np.random.Generator) -> float:
     return total / steps
 
 
-PEERS = [Peer(adagrad_norm.WORK, lambda rng, _cell: run(rng))]
+PEERS = [Peer(WORK, lambda rng, _cell: run(rng))]

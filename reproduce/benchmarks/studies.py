@@ -7,7 +7,6 @@
 from __future__ import annotations
 
 import itertools
-import os
 import random
 import shutil
 import subprocess
@@ -15,10 +14,9 @@ import sys
 import tempfile
 from pathlib import Path
 
-from study_files import files
+from study_files import MAX_BYTES, MAX_SECONDS, files, measure
 from study_rates import rates
 
-MAX_SECONDS, MAX_BYTES = 10, 10**9
 # The factor by which ten times as many tuned settings may take longer.
 MAX_GROWTH = 15
 CLAIM = '[[claim]]\ntest = "a beats b"\ntune = "lr"\n'
@@ -28,11 +26,7 @@ def run(program: str, folder: Path, keys: str) -> tuple[float, int]:
     """Runs a study, and returns its CPU seconds and peak memory in bytes."""
     start = 'schema = 2\npaper = { slug = "study", title = "Study" }\n[study]\nmetrics.loss = "lower"\n'
     (folder / "paper.toml").write_text(start + keys)
-    process = subprocess.Popen([program, "--root", str(folder), "run", "--quiet"])
-    _, status, usage = os.wait4(process.pid, 0)
-    if status:
-        sys.exit("the study failed")
-    return usage.ru_utime + usage.ru_stime, usage.ru_maxrss * (1 if sys.platform == "darwin" else 1024)
+    return measure([program, "--root", str(folder), "run", "--quiet"], Path.cwd())
 
 
 def rows(program: str, folder: Path) -> bool:

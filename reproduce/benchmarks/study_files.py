@@ -1,15 +1,13 @@
-"""Measures the import of one file per run: `study_files.py PROGRAM`. Exits with 1 if a limit is exceeded."""
+"""Measures the import of one file per run, for `studies.py`."""
 
 from __future__ import annotations
 
 import itertools
 import os
 import random
-import shutil
 import struct
 import subprocess
 import sys
-import tempfile
 from pathlib import Path
 
 MAX_SECONDS, MAX_BYTES = 10, 10**9
@@ -82,8 +80,3 @@ def files(program: str, folder: Path) -> bool:
             print(f"1,000 × {name}, {command}: {seconds:.1f} CPU seconds, {memory / 1e6:.0f} MB")
             is_within &= seconds <= MAX_SECONDS and memory <= MAX_BYTES
     return is_within
-
-
-if __name__ == "__main__":
-    with tempfile.TemporaryDirectory() as parent:
-        sys.exit(not files(shutil.which(sys.argv[1]) or sys.argv[1], Path(parent)))

@@ -1,5 +1,7 @@
 //! The ways in which a run of a script can fail.
 
+use std::io;
+
 use harness_scheduler::ProgramFailure;
 
 /// Why a run has no result.
@@ -41,6 +43,13 @@ impl Failure {
             }
             _ => false,
         }
+    }
+}
+
+/// An I/O error without a more specific message concerns the run's folder, and stops the study.
+impl From<io::Error> for Failure {
+    fn from(error: io::Error) -> Self {
+        Self::fatal(format!("cannot write the run's folder: {error}"))
     }
 }
 

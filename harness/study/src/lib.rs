@@ -20,10 +20,8 @@ use std::path::Path;
 use harness_core::diagnostics::listed;
 use harness_core::manifest::{ExperimentSpec, Imported, Study, Worker};
 use harness_core::running::CellContext;
-use harness_core::{Axes, Outcome, Run};
-use harness_scheduler::source::{
-    Digest, Outlook, PROTOCOL, Recheck, Source, Task, digest, output_of,
-};
+use harness_core::{Axes, Outcome};
+use harness_scheduler::source::{Digest, PROTOCOL, Recheck, Source, Task, output_of};
 use harness_scheduler::{PaperFacts, RunError};
 use kit_files::DecimalSign;
 
@@ -83,75 +81,6 @@ pub fn open(
     let script = Script::open(slug, folder, worker, study, &version, is_output)?;
     let facts = facts(&script.digest, version);
     Ok((Box::new(script), facts))
-}
-
-impl Source for Script {
-    fn imported(&self) -> Option<&Imported> {
-        None
-    }
-
-    /// Covers how the script's output becomes metrics.
-    fn reading(
-        &self,
-        experiment: &ExperimentSpec,
-        point: &Axes,
-        study: Option<&Study>,
-    ) -> Option<Digest> {
-        let arguments = self.arguments(study, point, 0);
-        let is_repeated = script::is_repeated(experiment, point);
-        let details = format!("{arguments:?} {is_repeated} {:?}", self.study.seeds);
-        let Study {
-            finished,
-            unfinished,
-            ignore,
-            has_decimal_commas,
-            ..
-        } = &self.study;
-        let declared = format!("{:?}", (finished, unfinished, ignore, has_decimal_commas));
-        Some(digest([
-            &declared,
-            SCRIPT_READERS,
-            &details,
-            &self.reading_keys(),
-            &self.divergence_keys(),
-        ]))
-    }
-
-    fn recheck(&self, store: &Path, tasks: &[Task<'_>], has_cached: bool) -> Recheck {
-        Self::recheck(self, store, tasks, has_cached)
-    }
-
-    fn run(&self, task: &Task<'_>, context: &CellContext<'_>) -> Result<Outcome, RunError> {
-        Self::run(self, task, context)
-    }
-
-    fn outlook(&self, task: &Task<'_>) -> Outlook {
-        Self::outlook(self, task)
-    }
-
-    fn tracked(&self, task: &Task<'_>) -> Vec<(String, String)> {
-        Self::tracked(self, task)
-    }
-
-    fn has_only_other_variables(&self, task: &Task<'_>) -> Option<bool> {
-        Self::has_only_other_variables(self, task)
-    }
-
-    fn changed_packages(&self, task: &Task<'_>) -> Vec<String> {
-        Self::changed_packages(self, task)
-    }
-
-    fn accept_changes(&self, store: &Path) {
-        Self::accept_changes(self, store);
-    }
-
-    fn remove_outdated(&self, store: &Path) -> std::io::Result<()> {
-        Self::remove_outdated(self, store)
-    }
-
-    fn list(&self, runs: &[(Task<'_>, &Run)]) -> Option<Vec<u8>> {
-        Some(Self::list(self, runs))
-    }
 }
 
 impl Source for Table {

@@ -1,4 +1,4 @@
-//! What the name of a column or metric says about its role and direction.
+//! Infers the role and direction of a column or metric from its name.
 
 use harness_core::manifest::Study;
 
@@ -46,7 +46,7 @@ pub(crate) struct Name {
     prefix: String,
 }
 
-fn is_in(list: &str, word: &str) -> bool {
+pub(crate) fn is_in(list: &str, word: &str) -> bool {
     list.split(' ').any(|other| other == word)
 }
 

@@ -152,7 +152,7 @@ impl RunFolder {
         // The lock file also marks the folder as ours.
         lock(&free, "earlier", &|| Ok(()))?;
         self.move_to(&Self(free.join(name)), &record)
-            .map_err(|error| unwritable(&error))
+            .map_err(Failure::from)
     }
 
     /// Returns the run's own files that match `results`, oldest first.
@@ -193,10 +193,6 @@ impl RunFolder {
             format!("; it wrote {}", listed(names.into_iter(), 8, ", "))
         }
     }
-}
-
-pub(super) fn unwritable(error: &io::Error) -> Failure {
-    Failure::fatal(format!("cannot write the run's folder: {error}"))
 }
 
 /// Returns whether a path leaves the script's folder.

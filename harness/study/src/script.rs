@@ -11,12 +11,12 @@ mod hints;
 mod inputs;
 mod launch;
 mod leftovers;
-mod list;
 mod observer;
 mod provide;
 mod recheck;
 mod runs;
 mod shared;
+mod source;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
@@ -106,7 +106,7 @@ struct Callbacks<'a> {
 }
 
 /// Returns whether this is the first grid point, whose first run is repeated to see if the script is deterministic.
-pub(super) fn is_repeated(experiment: &ExperimentSpec, point: &Axes) -> bool {
+fn is_repeated(experiment: &ExperimentSpec, point: &Axes) -> bool {
     point
         .iter()
         .all(|(axis, value)| match experiment.axes.get(axis) {

@@ -43,7 +43,7 @@ struct Row {
 }
 
 /// A table of results.
-#[derive(Debug)]
+#[derive(Debug, Default)]
 pub(crate) struct Table {
     study: Study,
     pub(crate) digest: String,
@@ -72,14 +72,7 @@ impl Table {
         study: Study,
         is_output: &dyn Fn(&Path) -> bool,
     ) -> Result<Self, String> {
-        let named: Vec<&String> = study
-            .axes
-            .iter()
-            .chain(&study.metrics)
-            .map(|field| &field.column)
-            .chain(&study.seed)
-            .chain(&study.step)
-            .collect();
+        let named: Vec<&String> = named_columns(&study).collect();
         let is_named = |name: &str| {
             Name::new(name).is_state()
                 || named.iter().any(|column| *column == name)
@@ -140,17 +133,9 @@ impl Table {
             .iter()
             .map(|metric| columns.numbers(&metric.column));
         let mut table = Self {
-            digest: String::new(),
             metrics: metrics.collect::<Result<_, _>>()?,
-            counters: Vec::new(),
-            restarts: BTreeMap::new(),
-            labels: Vec::new(),
-            imported: Imported::default(),
-            rows: Vec::new(),
-            settings: BTreeMap::new(),
-            seeds: Vec::new(),
-            ranked_steps: Vec::new(),
             study,
+            ..Self::default()
         };
 
         let points = table.locate_rows(columns)?;
@@ -469,15 +454,14 @@ impl Table {
 
 /// Returns whether a study names a column as an axis, a metric, its seed or its step.
 fn has_role(study: &Study, name: &str) -> bool {
-    let fields = study
-        .axes
-        .iter()
-        .chain(&study.metrics)
-        .map(|field| &field.column);
-    fields
-        .chain(&study.seed)
-        .chain(&study.step)
-        .any(|column| column == name)
+    named_columns(study).any(|column| column == name)
+}
+
+/// Returns the columns of the study's axes, metrics, seed and step.
+fn named_columns(study: &Study) -> impl Iterator<Item = &String> {
+    let fields = study.axes.iter().chain(&study.metrics);
+    let columns = fields.map(|field| &field.column);
+    columns.chain(&study.seed).chain(&study.step)
 }
 
 /// Returns the columns that vary, and that the study neither names nor ignores.

@@ -1,5 +1,7 @@
 //! Recognises the unit after a printed number. Units are only compared, and never converted.
 
+use crate::names::is_in;
+
 /// The units of time, each with its other spellings. A plural `s` may follow those.
 const TIMES: [(&str, &str); 7] = [
     ("ns", "nsec nanosecond"),
@@ -14,10 +16,6 @@ const TIMES: [(&str, &str); 7] = [
 const SYMBOLS: &str = "B iB b bit bits byte bytes bps W Wh J Hz m g FLOP FLOPs FLOPS flop flops ops \
     % ‰ percent thousand million billion";
 const PREFIXES: &str = "n µ μ u m c k K M G T P kilo mega giga tera";
-
-fn is_in(list: &str, word: &str) -> bool {
-    list.split(' ').any(|other| other == word)
-}
 
 /// Splits a text, after at most one space, into the word at its start and the rest.
 fn split_word(text: &str) -> (&str, &str) {

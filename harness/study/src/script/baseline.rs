@@ -9,7 +9,7 @@ use harness_scheduler::source::short_digest;
 
 use super::observer::left_by_runs;
 use crate::failure::Failure;
-use crate::run_folder::{lock, unwritable};
+use crate::run_folder::lock;
 use crate::workspace::{Inputs, Listing, Stamps, stamps};
 
 /// The start of the fingerprint of a path in `shared`.
@@ -71,7 +71,7 @@ impl Baseline {
             let file = stamps_file(outputs, fingerprint);
             if !file.exists() {
                 let json = serde_json::to_vec(files).unwrap_or_default();
-                fs::write(file, json).map_err(|error| unwritable(&error))?;
+                fs::write(file, json)?;
             }
             // The folder itself is another input if a run has listed it.
             inputs.insert(name.join("**"), fingerprint.clone());

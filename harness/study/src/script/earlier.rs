@@ -12,7 +12,7 @@ use harness_scheduler::folder_size;
 use super::Script;
 use crate::failure::Failure;
 use crate::listed;
-use crate::run_folder::{MOVED, RunFolder, RunRecord, unwritable, version};
+use crate::run_folder::{MOVED, RunFolder, RunRecord, version};
 use crate::workspace::entries;
 
 /// Returns the part of a run's name that stands for its seed and its arguments.
@@ -124,9 +124,7 @@ impl Script {
         };
         if saved.0 != run.0 {
             run.retire()?;
-            saved
-                .move_to(run, &record)
-                .map_err(|error| unwritable(&error))?;
+            saved.move_to(run, &record)?;
             self.add_inputs(&record.inputs)?;
         }
         Ok(Some(record))

@@ -18,7 +18,7 @@ use super::observer::{Observed, Observer};
 use super::shared::{SharedFiles, file_time};
 use super::{Callbacks, Script};
 use crate::failure::Failure;
-use crate::run_folder::{Call, POLL_INTERVAL, RunFolder, RunRecord, Stop, glob, lock, unwritable};
+use crate::run_folder::{Call, POLL_INTERVAL, RunFolder, RunRecord, Stop, glob, lock};
 use crate::workspace::{Inputs, Workspace, is_current, is_lookup, series};
 
 /// The number of polls between two checks of whether a run must start again.
@@ -75,7 +75,7 @@ impl Script {
 
         self.environment.check_packages()?;
         // The run is kept even if a file was edited meanwhile, since its record names the version that it read.
-        run.finish(&record).map_err(|error| unwritable(&error))?;
+        run.finish(&record)?;
         self.check_current()?;
         self.add_inputs(&record.inputs)
     }
@@ -131,10 +131,10 @@ impl Script {
         loop {
             if run.0.exists() {
                 run.discard();
-                fs::remove_dir_all(&run.0).map_err(|error| unwritable(&error))?;
+                fs::remove_dir_all(&run.0)?;
             }
-            fs::create_dir_all(run.out()).map_err(|error| unwritable(&error))?;
-            let time = file_time(run).map_err(|error| unwritable(&error))?;
+            fs::create_dir_all(run.out())?;
+            let time = file_time(run)?;
             self.state().began.get_or_insert(time);
 
             self.provide_known(run, call, callbacks)?;
@@ -157,7 +157,6 @@ impl Script {
         slot: &Slot<'_>,
         callbacks: Callbacks<'_>,
     ) -> Result<Option<Attempt>, Failure> {
-        let fail = |error| unwritable(&error);
         let results = Path::new(call.results.trim_start_matches("./"));
         let is_omitted = |name: &Path| {
             name == results && name != "" || !omitted.is_empty() && omitted.contains(&series(name))
@@ -165,10 +164,9 @@ impl Script {
         let mut used = self.provided().clone();
         used.retain(|name, _| !is_omitted(name));
 
-        let workspace =
-            Workspace::new(&self.listing, &used, &run.0.join(COPY), &is_omitted).map_err(fail)?;
-        let shared = SharedFiles::before(self, run, call, &workspace).map_err(fail)?;
-        let observer = self.observer(run, call).map_err(fail)?;
+        let workspace = Workspace::new(&self.listing, &used, &run.0.join(COPY), &is_omitted)?;
+        let shared = SharedFiles::before(self, run, call, &workspace)?;
+        let observer = self.observer(run, call)?;
         let announce = || observer.announce_failure(|| self.warn_once(UNOBSERVED, callbacks));
         announce();
 
@@ -280,7 +278,7 @@ impl Script {
             let explanation = cannot_start(&given, &self.listing.root, &error);
             Failure::broken("the script did not start", explanation)
         };
-        let log = File::create(run.log()).map_err(|error| unwritable(&error))?;
+        let log = File::create(run.log())?;
 
         let mut command = given.clone();
         observer.keep_in(&mut command);

@@ -9,7 +9,7 @@ use harness_scheduler::source::matches_pattern;
 use super::{Callbacks, Script};
 use crate::failure::Failure;
 use crate::listed;
-use crate::run_folder::{Call, RunFolder, RunRecord, glob, unwritable};
+use crate::run_folder::{Call, RunFolder, RunRecord, glob};
 use crate::workspace::{Inputs, LEFT, Workspace, is_code, is_training_state};
 
 /// One execution of a script.
@@ -29,7 +29,6 @@ impl Script {
         callbacks: Callbacks<'_>,
     ) -> Result<RunRecord, Failure> {
         let aside = run.0.with_extension("aside");
-        let fail = |error| unwritable(&error);
         let mut omitted = self.state().leftovers.clone();
         let mut current = attempt(&omitted)?;
 
@@ -44,17 +43,15 @@ impl Script {
 
             // It exists only after a kill.
             drop(fs::remove_dir_all(&aside));
-            fs::rename(&run.0, &aside).map_err(fail)?;
+            fs::rename(&run.0, &aside)?;
             let without = attempt(&(&omitted | &suspects))?;
             if without.record.crash.is_none() {
-                fs::remove_dir_all(&aside).map_err(fail)?;
+                fs::remove_dir_all(&aside)?;
                 self.leave_out(&suspects, callbacks);
                 omitted.extend(suspects);
                 current = without;
             } else {
-                fs::remove_dir_all(&run.0)
-                    .and_then(|()| fs::rename(&aside, &run.0))
-                    .map_err(fail)?;
+                fs::remove_dir_all(&run.0).and_then(|()| fs::rename(&aside, &run.0))?;
                 if suspects.len() == 1 {
                     self.state().needed.extend(suspects);
                 }

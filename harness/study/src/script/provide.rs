@@ -6,7 +6,7 @@ use std::sync::{Arc, MutexGuard, PoisonError};
 use super::launch::relative;
 use super::{Callbacks, Script};
 use crate::failure::Failure;
-use crate::run_folder::{Call, RunFolder, unwritable};
+use crate::run_folder::{Call, RunFolder};
 use crate::workspace::{Provided, Provision, has_access_times, series};
 
 impl Script {
@@ -33,7 +33,7 @@ impl Script {
         paths.extend(self.state().used.iter().cloned());
 
         // Without access times a use would go unseen, so all of the script's own folder is provided.
-        let is_blind = !has_access_times(&run.0.join("use")).map_err(|error| unwritable(&error))?;
+        let is_blind = !has_access_times(&run.0.join("use"))?;
         let mut names = self.listing.deferred.clone();
         names.retain(|name| {
             is_blind && !name.starts_with("..") || paths.iter().any(|path| path.starts_with(name))

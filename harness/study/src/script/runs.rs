@@ -9,7 +9,7 @@ use super::launch::CROWDED;
 use super::{Callbacks, Script};
 use crate::failure::Failure;
 use crate::reading::{Reader, Reading};
-use crate::run_folder::{Call, RunFolder, RunRecord, lock, unwritable};
+use crate::run_folder::{Call, RunFolder, RunRecord, lock};
 
 impl Script {
     pub(super) fn read(
@@ -74,8 +74,7 @@ impl Script {
         let is_uncollected = record.call.results != call.results && self.is_shared(&call.results);
         match self.outcome(run, record, call) {
             Err(Failure::Unreadable(_)) if !is_fresh && is_cheap_retry || is_uncollected => {
-                run.amend(|record| record.is_revoked = true)
-                    .map_err(|error| unwritable(&error))?;
+                run.amend(|record| record.is_revoked = true)?;
                 self.saved_or_new(run, call, callbacks)
             }
             result => result,

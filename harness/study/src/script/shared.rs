@@ -12,7 +12,7 @@ use super::baseline::{Baseline, left};
 use super::launch::edited;
 use super::observer::{Observed, note_left};
 use crate::failure::Failure;
-use crate::run_folder::{Call, RunFolder, glob, is_outside, unwritable};
+use crate::run_folder::{Call, RunFolder, glob, is_outside};
 use crate::workspace::{
     Inputs, LEFT, Workspace, entries, fingerprint, is_checkpoint, is_managed, modified, series,
     stamp, stamp_time,
@@ -104,17 +104,16 @@ impl<'a> SharedFiles<'a> {
         observed: &Observed,
         suspects: &mut Inputs,
     ) -> Result<Option<(Inputs, Vec<String>)>, Failure> {
-        let fail = |error| unwritable(&error);
         let mut skipped = Vec::from_iter(self.run.outputs().parent().map(Path::to_owned));
         for (index, file) in self.result_files().iter().enumerate() {
             let (old_stamp, old) = self.results.get(file).cloned().unwrap_or_default();
             if stamp(file) != old_stamp {
-                collect(file, &old, &self.run.collected().join(index.to_string())).map_err(fail)?;
+                collect(file, &old, &self.run.collected().join(index.to_string()))?;
             }
             skipped.extend(file.canonicalize());
         }
 
-        let end = file_time(self.run).map_err(fail)?;
+        let end = file_time(self.run)?;
         self.refuse_resumption(observed)?;
         let Some(mut inputs) = self.inputs(observed, &skipped, end, suspects)? else {
             return Ok(None);

@@ -3,7 +3,7 @@
 use rand::RngExt as _;
 use rand_chacha::ChaCha8Rng;
 
-/// Where a script prints its counter.
+/// The position of a script's counter in its log.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Layout {
     SameLine,
@@ -23,7 +23,7 @@ pub(super) const LAYOUTS: [Layout; 5] = [
     Layout::OnSecondLine,
 ];
 
-/// What real scripts add to a clean log.
+/// The noise that real scripts add to a clean log.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Addition {
     EchoedSetting,

@@ -1,22 +1,61 @@
-//! Looks up a script's runs without starting any.
+//! A script as the source of a study's results.
 
-use harness_core::Run;
-use harness_core::manifest::Study;
+use std::path::Path;
+
+use harness_core::manifest::{ExperimentSpec, Imported, Study};
+use harness_core::running::CellContext;
+use harness_core::{Axes, Outcome, Run};
 use harness_formats::csv;
-use harness_scheduler::source::{Outlook, Task};
+use harness_scheduler::RunError;
+use harness_scheduler::source::{Digest, Outlook, Recheck, Source, Task, digest};
 
 use super::inputs::named_inputs;
 use super::{Script, is_first_run};
+use crate::SCRIPT_READERS;
 use crate::run_folder::RunFolder;
 use crate::workspace::variable_name;
 
-impl Script {
-    pub(super) fn run_folder(&self, task: &Task<'_>) -> RunFolder {
-        let (name, _) = self.call(task, &task.cell.axes, task.cell.replicate);
-        RunFolder(self.folder(task.store).join(name))
+impl Source for Script {
+    fn imported(&self) -> Option<&Imported> {
+        None
     }
 
-    pub(crate) fn outlook(&self, task: &Task<'_>) -> Outlook {
+    /// Covers how the script's output becomes metrics.
+    fn reading(
+        &self,
+        experiment: &ExperimentSpec,
+        point: &Axes,
+        study: Option<&Study>,
+    ) -> Option<Digest> {
+        let arguments = self.arguments(study, point, 0);
+        let is_repeated = super::is_repeated(experiment, point);
+        let details = format!("{arguments:?} {is_repeated} {:?}", self.study.seeds);
+        let Study {
+            finished,
+            unfinished,
+            ignore,
+            has_decimal_commas,
+            ..
+        } = &self.study;
+        let declared = format!("{:?}", (finished, unfinished, ignore, has_decimal_commas));
+        Some(digest([
+            &declared,
+            SCRIPT_READERS,
+            &details,
+            &self.reading_keys(),
+            &self.divergence_keys(),
+        ]))
+    }
+
+    fn recheck(&self, store: &Path, tasks: &[Task<'_>], has_cached: bool) -> Recheck {
+        Self::recheck(self, store, tasks, has_cached)
+    }
+
+    fn run(&self, task: &Task<'_>, context: &CellContext<'_>) -> Result<Outcome, RunError> {
+        Self::run(self, task, context)
+    }
+
+    fn outlook(&self, task: &Task<'_>) -> Outlook {
         let run = self.run_folder(task);
         let Some((reason, saved, record)) = self.nearest(&run) else {
             return Outlook::New;
@@ -35,7 +74,7 @@ impl Script {
         }
     }
 
-    pub(crate) fn tracked(&self, task: &Task<'_>) -> Vec<(String, String)> {
+    fn tracked(&self, task: &Task<'_>) -> Vec<(String, String)> {
         let Some((_, record)) = self.valid_run(&self.run_folder(task)) else {
             return Vec::new();
         };
@@ -44,7 +83,7 @@ impl Script {
             .collect()
     }
 
-    pub(crate) fn has_only_other_variables(&self, task: &Task<'_>) -> Option<bool> {
+    fn has_only_other_variables(&self, task: &Task<'_>) -> Option<bool> {
         let (Some(_), run, mut record) = self.nearest(&self.run_folder(task))? else {
             return None;
         };
@@ -54,9 +93,21 @@ impl Script {
         Some(self.obstacle(&run, &record).is_none())
     }
 
+    fn changed_packages(&self, task: &Task<'_>) -> Vec<String> {
+        Self::changed_packages(self, task)
+    }
+
+    fn accept_changes(&self, store: &Path) {
+        Self::accept_changes(self, store);
+    }
+
+    fn remove_outdated(&self, store: &Path) -> std::io::Result<()> {
+        Self::remove_outdated(self, store)
+    }
+
     /// Returns a CSV file with each run's settings, seed, metrics, outcome and folder. The metrics are read under the
     /// study's `at`, as in the table of means.
-    pub(crate) fn list(&self, runs: &[(Task<'_>, &Run)]) -> Vec<u8> {
+    fn list(&self, runs: &[(Task<'_>, &Run)]) -> Option<Vec<u8>> {
         let Study { axes, metrics, .. } = &self.study;
         let mut header: Vec<String> = axes.iter().map(|axis| axis.column.clone()).collect();
         header.push("seed".to_owned());
@@ -64,7 +115,14 @@ impl Script {
         header.extend(["outcome", "folder"].map(str::to_owned));
 
         let rows = runs.iter().map(|(task, run)| self.row(task, run));
-        csv::write_texts(std::iter::once(header).chain(rows))
+        Some(csv::write_texts(std::iter::once(header).chain(rows)))
+    }
+}
+
+impl Script {
+    pub(super) fn run_folder(&self, task: &Task<'_>) -> RunFolder {
+        let (name, _) = self.call(task, &task.cell.axes, task.cell.replicate);
+        RunFolder(self.folder(task.store).join(name))
     }
 
     fn row(&self, task: &Task<'_>, run: &Run) -> Vec<String> {

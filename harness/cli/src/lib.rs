@@ -96,7 +96,7 @@ pub fn main_anywhere(
 }
 
 /// A step before the command, with which the program of the core papers hands over to the whole one.
-type Prepare = fn(&Session, Option<&Command>) -> Result<()>;
+type Prepare = fn(&Session, &Command) -> Result<()>;
 
 /// Parses the command line, runs the command, and returns its exit code.
 fn run(mut config: Config, prepare: Prepare) -> ExitCode {
@@ -118,14 +118,11 @@ fn run(mut config: Config, prepare: Prepare) -> ExitCode {
         Err(error) => return ExitCode::from(output::usage(&args::suggest_size(error))),
     };
 
-    let unchecked = unchecked.filter(|_| rebuild::needs_current_code(arguments.command.as_ref()));
+    let default = || Command::Run(args::RunArguments::default());
+    let command = arguments.command.unwrap_or_else(default);
+    let unchecked = unchecked.filter(|_| rebuild::needs_current_code(&command));
     let session = Session::new(arguments.common, config, unchecked);
-    let code = match run_command(
-        &session,
-        arguments.command,
-        shorthand_word.as_deref(),
-        prepare,
-    ) {
+    let code = match run_command(&session, command, shorthand_word.as_deref(), prepare) {
         Ok(Status::Success) => 0,
         Ok(Status::Difference) => 1,
         Ok(Status::Interrupted) => interrupt::exit_code(),
@@ -137,20 +134,20 @@ fn run(mut config: Config, prepare: Prepare) -> ExitCode {
 /// Runs a command. `shorthand_word` is the paper that the user named without `run`.
 fn run_command(
     session: &Session,
-    command: Option<Command>,
+    command: Command,
     shorthand_word: Option<&str>,
     prepare: Prepare,
 ) -> Result<Status> {
     // A download leaves nothing inconsistent, so Ctrl-C may end it at once.
-    if !matches!(command, Some(Command::Data { .. })) {
+    if !matches!(command, Command::Data { .. }) {
         interrupt::listen()?;
     }
 
-    prepare(session, command.as_ref())?;
+    prepare(session, &command)?;
     if let Some(word) = shorthand_word {
         shorthand::check(session, word)?;
     }
-    if let Some(Command::Run(run)) = &command {
+    if let Command::Run(run) = &command {
         shorthand::check_stray(session, &run.papers)?;
     }
     dispatch(session, command)
@@ -167,47 +164,46 @@ fn print_error(error: &anyhow::Error) -> u8 {
     code
 }
 
-fn dispatch(session: &Session, command: Option<Command>) -> Result<Status> {
+fn dispatch(session: &Session, command: Command) -> Result<Status> {
     match command {
-        None => commands::run::run(session, args::RunArguments::default()),
-        Some(Command::Run(run)) => commands::run::run(session, run),
-        Some(Command::Race(race)) => commands::race::race(session, race),
-        Some(Command::List { papers }) => commands::list::list(session, &papers),
-        Some(Command::Search { words }) => commands::search::search(session, &words),
-        Some(Command::Check(arguments)) => commands::check::check(session, &arguments),
-        Some(Command::Show {
+        Command::Run(run) => commands::run::run(session, run),
+        Command::Race(race) => commands::race::race(session, race),
+        Command::List { papers } => commands::list::list(session, &papers),
+        Command::Search { words } => commands::search::search(session, &words),
+        Command::Check(arguments) => commands::check::check(session, &arguments),
+        Command::Show {
             what,
             size,
             cells,
             plot,
-        }) => commands::show::show(session, &what, size, cells, plot),
-        Some(Command::Compare {
+        } => commands::show::show(session, &what, size, cells, plot),
+        Command::Compare {
             reports,
             markdown,
             fail_on_regression,
-        }) => commands::compare::compare(session, &reports, markdown, fail_on_regression),
-        Some(Command::Report {
+        } => commands::compare::compare(session, &reports, markdown, fail_on_regression),
+        Command::Report {
             papers,
             size,
             check,
-        }) => commands::report::report(session, &papers, size, check),
-        Some(Command::Site { out }) => commands::site::site(session, out.as_deref()),
-        Some(Command::Open { what }) => commands::open::open(session, what.as_deref()),
-        Some(Command::Verify(verify)) => commands::verify::verify(session, verify),
-        Some(Command::Explain { what, size, cells }) => {
+        } => commands::report::report(session, &papers, size, check),
+        Command::Site { out } => commands::site::site(session, out.as_deref()),
+        Command::Open { what } => commands::open::open(session, what.as_deref()),
+        Command::Verify(verify) => commands::verify::verify(session, verify),
+        Command::Explain { what, size, cells } => {
             commands::explain::explain(session, what.as_deref(), size, cells)
         }
-        Some(Command::Data { command }) => commands::data::data(session, &command),
-        Some(Command::Update(update)) => commands::update::update(session, update),
-        Some(Command::Stability(stability)) => commands::stability::stability(session, stability),
-        Some(Command::Submit(submit)) => commands::cluster::submit(session, submit),
-        Some(Command::Work(work)) => commands::cluster::work(session, &work),
-        Some(Command::Merge(merge)) => commands::cluster::merge(session, &merge),
-        Some(Command::Status { watch }) => commands::status::status(session, watch),
-        Some(Command::Export(export)) => commands::export::export(session, &export),
-        Some(Command::New(new)) => commands::new::new(session, &new),
-        Some(Command::Bench(bench)) => commands::bench::bench(session, &bench),
-        Some(Command::Clean { papers, stale }) => commands::clean::clean(session, &papers, stale),
-        Some(Command::Completions { shell }) => commands::completions::completions(session, shell),
+        Command::Data { command } => commands::data::data(session, &command),
+        Command::Update(update) => commands::update::update(session, update),
+        Command::Stability(stability) => commands::stability::stability(session, stability),
+        Command::Submit(submit) => commands::cluster::submit(session, submit),
+        Command::Work(work) => commands::cluster::work(session, &work),
+        Command::Merge(merge) => commands::cluster::merge(session, &merge),
+        Command::Status { watch } => commands::status::status(session, watch),
+        Command::Export(export) => commands::export::export(session, &export),
+        Command::New(new) => commands::new::new(session, &new),
+        Command::Bench(bench) => commands::bench::bench(session, &bench),
+        Command::Clean { papers, stale } => commands::clean::clean(session, &papers, stale),
+        Command::Completions { shell } => commands::completions::completions(session, shell),
     }
 }

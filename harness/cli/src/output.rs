@@ -294,6 +294,11 @@ pub(crate) fn grouped<'a, T: PartialEq>(
     groups
 }
 
+/// Starts the rows for [`columns`] with these headings.
+pub(crate) fn headed(headings: &[&str]) -> Vec<Vec<String>> {
+    vec![headings.iter().map(|&text| text.to_owned()).collect()]
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -218,19 +218,17 @@ fn has_text(path: &Path, identity: &str, digest: &str) -> io::Result<bool> {
 
 /// Returns whether a command computes or checks results, which an outdated program must not do. A cluster's jobs keep
 /// the code of their submission.
-pub(crate) const fn needs_current_code(command: Option<&Command>) -> bool {
+pub(crate) const fn needs_current_code(command: &Command) -> bool {
     matches!(
         command,
-        None | Some(
-            Command::Run(_)
-                | Command::Race(_)
-                | Command::Check(_)
-                | Command::Report { .. }
-                | Command::Verify(_)
-                | Command::Update(_)
-                | Command::Stability(_)
-                | Command::Submit(_)
-        )
+        Command::Run(_)
+            | Command::Race(_)
+            | Command::Check(_)
+            | Command::Report { .. }
+            | Command::Verify(_)
+            | Command::Update(_)
+            | Command::Stability(_)
+            | Command::Submit(_)
     )
 }
 

@@ -5,7 +5,7 @@ use std::path::Path;
 
 use anyhow::{Result, bail};
 use harness_project::selection::{select, work};
-use harness_project::{Project, RunOutcome, RunRequest, own_data, usage_error};
+use harness_project::{Project, RunRequest, own_data, usage_error};
 use harness_scheduler::{Engine, Merged, Store};
 
 use super::shards::{SubmittedPlan, id_prefix};
@@ -71,13 +71,8 @@ impl<'a> Merger<'a> {
         Ok(merged)
     }
 
-    /// Writes the plan's reports and removes the plan. Returns `None` if no plan was given.
-    pub fn report(self) -> Result<Option<RunOutcome>> {
-        let project = self.project;
-        self.finish(|request| project.run(request))
-    }
-
-    /// Like [`Self::report`], but calls `run` with the submitted request instead of running it.
+    /// Calls `run` with the submitted request, which writes the reports, and removes the plan. Returns `None` if no
+    /// plan was given.
     pub fn finish<T>(self, run: impl FnOnce(&RunRequest) -> Result<T>) -> Result<Option<T>> {
         let Some(submitted) = self.submitted else {
             return Ok(None);

@@ -18,7 +18,6 @@ use super::slurm::{Cluster, sbatch};
 
 /// A run to submit to Slurm.
 #[derive(Clone, Debug)]
-#[non_exhaustive]
 pub struct SubmitRequest {
     /// The cells to run.
     pub run: RunRequest,
@@ -30,19 +29,6 @@ pub struct SubmitRequest {
     pub options: Vec<String>,
     /// Returns a shell script instead of calling `sbatch`.
     pub dry_run: bool,
-}
-
-impl SubmitRequest {
-    /// Creates a request without `sbatch` options.
-    pub const fn new(run: RunRequest, shards: u32) -> Self {
-        Self {
-            run,
-            shards,
-            local_store: false,
-            options: Vec::new(),
-            dry_run: false,
-        }
-    }
 }
 
 /// The result of [`submit`].

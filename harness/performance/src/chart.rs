@@ -17,6 +17,3 @@ pub struct Chart {
     /// The name and the points of each line.
     pub lines: Vec<(String, Vec<ChartPoint>)>,
 }
-
-// The tables refuse ratios that are NaN.
-impl Eq for Chart {}

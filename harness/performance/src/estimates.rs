@@ -39,18 +39,8 @@ pub struct Estimate {
     pub median: Interval,
 }
 
-/// The estimates found in a directory.
-#[derive(Clone, Debug, Default, PartialEq)]
-pub struct Estimates {
-    /// The estimates of the latest run, sorted by name.
-    pub current: Vec<Estimate>,
-    /// The names of benchmarks whose estimates come from an earlier run.
-    pub outdated: Vec<String>,
-}
-
 /// An estimate with the circumstances of its run.
 #[derive(Clone, Debug)]
-#[non_exhaustive]
 pub struct Timing {
     /// The result.
     pub estimate: Estimate,
@@ -62,7 +52,6 @@ pub struct Timing {
 
 /// The state of the repository and the machine when a benchmark started.
 #[derive(Clone, Debug, Deserialize)]
-#[non_exhaustive]
 pub struct Recorded {
     /// The commit; empty outside a repository.
     pub commit: String,
@@ -108,25 +97,14 @@ struct Bounds {
     upper_bound: f64,
 }
 
-/// Reads all estimates under `folder` (`target/criterion`).
-///
-/// # Errors
-/// Fails if there are no estimates, or a file is unreadable or malformed.
-pub fn read(folder: &Path) -> Result<Estimates, PerformanceError> {
-    let (current, outdated) = read_timings(folder)?;
-    let current = current.into_iter().map(|timing| timing.estimate).collect();
-    Ok(Estimates { current, outdated })
-}
-
 /// Returns the timings of the latest run under `folder`, and the names of the older ones. Both are sorted by name.
 ///
 /// # Errors
-/// Fails like [`read`].
+/// Fails if there are no estimates, or a file is unreadable or malformed.
 pub fn read_timings(folder: &Path) -> Result<(Vec<Timing>, Vec<String>), PerformanceError> {
-    let paths = files_below(folder, &|path| path.ends_with("new/estimates.json"))?;
-    let mut timings: Vec<Timing> = paths
-        .iter()
-        .map(|path| read_timing(path))
+    let mut timings: Vec<Timing> = files_below(folder)
+        .filter(|path| path.ends_with("new/estimates.json"))
+        .map(|path| read_timing(&path))
         .collect::<Result<_, _>>()?;
     timings.sort_by_key(|timing| timing.written);
     let Some(newest) = timings.last().map(|timing| timing.written) else {

@@ -35,10 +35,10 @@ struct Row {
 /// # Errors
 /// Fails if there are no profiles, or one is unreadable or counts no instructions.
 pub fn read_counts(folder: &Path) -> Result<Counts, PerformanceError> {
-    let profiles = files_below(folder, &|path| {
+    let profiles = files_below(folder).filter(|path| {
         let name = path.file_name().unwrap_or_default().to_string_lossy();
         name.starts_with("callgrind.") && name.ends_with(".out")
-    })?;
+    });
 
     let mut counts = Counts::new();
     for path in profiles {

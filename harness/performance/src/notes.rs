@@ -38,7 +38,6 @@ impl Note {
     }
 }
 
-/// A rendered note.
 #[derive(Clone, Debug)]
 pub(crate) struct RenderedNote {
     pub(crate) subject: String,

@@ -3,32 +3,27 @@
 use std::collections::BTreeSet;
 use std::path::Path;
 
-use minijinja::value::Serde;
 use serde::Serialize;
 
 use crate::PerformanceError;
 use crate::chart::Chart;
-use crate::history::Row;
-pub use crate::input::Input;
+use crate::history::{History, Row};
 use crate::instructions::{ALLOWED_GROWTH, Counts};
 use crate::kernels::{self, BenchmarkGroup, group_and_name};
 use crate::limits::{Limits, MACHINE};
-use crate::notes::{self, RenderedNote};
+use crate::notes::{self, Note, RenderedNote};
 use crate::origin::{self, Origin};
-use crate::peers;
+use crate::peers::PeerTime;
 use crate::regression::Regression;
-use crate::revisions::{self, Histories};
+use crate::revisions;
 use crate::seconds::ExperimentSeconds;
 use crate::summary::Summary;
-use crate::template::{environment, template_error};
+use crate::template;
 use crate::trend::Trend;
-
-/// The page's file name in the performance report's directory.
-pub const PAGE_FILE: &str = "README.md";
 
 /// The file names and templates of the front page and its subpages.
 const PAGES: [(&str, &str); 4] = [
-    (PAGE_FILE, include_str!("../templates/README.md.j2")),
+    ("README.md", include_str!("../templates/README.md.j2")),
     ("kernels.md", include_str!("../templates/kernels.md.j2")),
     (
         "regressions.md",
@@ -37,18 +32,23 @@ const PAGES: [(&str, &str); 4] = [
     ("times.md", include_str!("../templates/times.md.j2")),
 ];
 
-/// The rendered page with the origins of its measurements.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Page {
-    /// The Markdown text.
-    pub text: String,
-    /// Pairs of a paper or crate and an origin of its measurements.
-    pub origins: BTreeSet<(String, Origin)>,
+/// The inputs of the report.
+#[derive(Clone, Debug)]
+pub struct Input<'a> {
+    /// The benchmark history.
+    pub history: &'a History,
+    /// The committed instruction counts.
+    pub instructions: &'a Counts,
+    /// The papers' notes.
+    pub notes: &'a [Note],
+    /// The running time of each experiment.
+    pub seconds: &'a [ExperimentSeconds],
+    /// Timings of the same work in other programs.
+    pub peers: &'a [PeerTime],
 }
 
 /// The rendered report with the origins of its measurements.
-#[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
+#[derive(Debug)]
 pub struct Report {
     /// The name and text of each page.
     pub files: Vec<(&'static str, String)>,
@@ -77,29 +77,8 @@ struct TemplateData<'a> {
     has_trend: bool,
 }
 
-/// Renders all pages as one text, without the trend.
-///
-/// # Errors
-/// Fails if a note is not a valid template.
-pub fn render(input: &Input<'_>) -> Result<Page, PerformanceError> {
-    let Report { files, origins, .. } = render_report(input, &Trend::default())?;
-    let texts: Vec<String> = files.into_iter().map(|(_, text)| text).collect();
-    let text = texts.join("\n");
-    Ok(Page { text, origins })
-}
-
-/// Renders the front page and the subpages.
-///
-/// # Errors
-/// Fails if a note is not a valid template.
-pub fn render_report(input: &Input<'_>, trend: &Trend) -> Result<Report, PerformanceError> {
-    let mut summary = Summary::default();
-    summary.peers = peers::compared(input.peers, None)?;
-    render_pages(input, trend, &summary, &[], &Histories::new())
-}
-
-/// Like [`render_report`], with the trend, timings of releases and known slowdowns in `folder`. The front page opens
-/// with a row for each of the `core` papers.
+/// Renders the pages and charts, with the trend, timings of releases and known slowdowns in `folder`. The front page
+/// opens with a row for each of the `core` papers. The machine's limits all come from one processor.
 ///
 /// # Errors
 /// Fails if a file is malformed, or a note is not a valid template.
@@ -108,20 +87,11 @@ pub fn render_folder(
     folder: &Path,
     core: &[&str],
 ) -> Result<Report, PerformanceError> {
-    let rows = revisions::read(folder)?;
-    let histories = revisions::histories(&rows);
-    let summary = Summary::read(input, folder, core, &histories)?;
-    render_pages(input, &Trend::read(folder)?, &summary, core, &histories)
-}
+    let timings = revisions::read(folder)?;
+    let histories = &revisions::histories(&timings);
+    let summary = &Summary::read(input, folder, core, histories)?;
+    let trend = Trend::read(folder)?;
 
-/// Renders the pages and charts. The machine's limits all come from one processor.
-fn render_pages(
-    input: &Input<'_>,
-    trend: &Trend,
-    summary: &Summary<'_>,
-    core: &[&str],
-    histories: &Histories<'_>,
-) -> Result<Report, PerformanceError> {
     let rows = kernels::newest(input.history.rows().iter());
     let point = kernels::main_processor(&rows);
     let on_main = point.map_or_else(Vec::new, |main| {
@@ -158,10 +128,8 @@ fn render_pages(
     };
 
     let mut files = Vec::new();
-    for (name, template) in PAGES {
-        let path = Path::new(name);
-        let text = environment(path)?.render_str(template, Serde(&values));
-        files.push((name, text.map_err(|error| template_error(path, &error))?));
+    for (name, text) in PAGES {
+        files.push((name, template::render(Path::new(name), text, &values)?));
     }
 
     let mut charts = revisions::paper_charts(histories);

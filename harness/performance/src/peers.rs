@@ -29,6 +29,12 @@ pub struct PeerTime {
     pub revision: String,
     /// The CPU model.
     pub cpu: String,
+    /// The lower end of the confidence interval of our time divided by the peer's.
+    pub low: Option<f64>,
+    /// The upper end of that interval.
+    pub high: Option<f64>,
+    /// The CPU seconds of our program's start-up.
+    pub start_up_seconds: Option<f64>,
 }
 
 impl PeerTime {
@@ -49,19 +55,15 @@ pub(crate) struct Compared<'a> {
 }
 
 impl<'a> Compared<'a> {
-    fn new(time: &'a PeerTime, details: &[Details]) -> Self {
+    pub(crate) fn new(time: &'a PeerTime) -> Self {
         let mut ratio = vec![time.seconds / time.peer_seconds];
-        let row = details.iter().find(|row| {
-            row.paper == time.paper && row.experiment == time.experiment && row.peer == time.peer
-        });
-        if let Some(row) = row
-            && let (Some(low), Some(high)) = (row.low, row.high)
-        {
+        if let (Some(low), Some(high)) = (time.low, time.high) {
             ratio.extend([low, high]);
         }
 
-        let start_up = row.and_then(|row| row.start_up_seconds);
-        let whole = start_up.map(|start_up| time.seconds + start_up);
+        let whole = time
+            .start_up_seconds
+            .map(|start_up| time.seconds + start_up);
         Self {
             time,
             ratio,
@@ -69,32 +71,6 @@ impl<'a> Compared<'a> {
             is_plain: time.is_plain(),
         }
     }
-}
-
-/// The columns that [`PeerTime`] lacks.
-#[derive(Deserialize)]
-struct Details {
-    paper: String,
-    experiment: String,
-    peer: String,
-    low: Option<f64>,
-    high: Option<f64>,
-    start_up_seconds: Option<f64>,
-}
-
-/// Adds the ratios to these timings, with the intervals and start-up times from the file in `folder`.
-pub(crate) fn compared<'a>(
-    times: &'a [PeerTime],
-    folder: Option<&Path>,
-) -> Result<Vec<Compared<'a>>, PerformanceError> {
-    let details = match folder {
-        Some(folder) => table::read(&folder.join(PEERS_FILE))?,
-        None => Vec::new(),
-    };
-    Ok(times
-        .iter()
-        .map(|time| Compared::new(time, &details))
-        .collect())
 }
 
 /// Reads the timings from `folder`. A missing file gives no rows.

@@ -6,14 +6,13 @@ mod row;
 use std::collections::BTreeMap;
 use std::path::Path;
 
-use minijinja::value::Serde;
 use serde::Serialize;
 
 pub(crate) use self::charts::{overview, paper_charts};
 pub(crate) use self::row::{Ratio, Row, read};
 use crate::PerformanceError;
 use crate::regression::Regression;
-use crate::template::{environment, template_error};
+use crate::template;
 
 /// The file name in the performance report's directory.
 pub const REVISIONS_FILE: &str = "revisions.csv";
@@ -145,11 +144,8 @@ pub fn render(folder: &Path) -> Result<Vec<(String, String)>, PerformanceError> 
         .collect();
     let values = BTreeMap::from([("papers", sections)]);
 
-    let path = folder.join(REVISIONS_FILE);
-    let template = include_str!("../templates/history.md.j2");
-    let text = environment(&path)?
-        .render_str(template, Serde(&values))
-        .map_err(|error| template_error(&path, &error))?;
+    let page = include_str!("../templates/history.md.j2");
+    let text = template::render(&folder.join(REVISIONS_FILE), page, &values)?;
     Ok(vec![("history.md".to_owned(), text)])
 }
 

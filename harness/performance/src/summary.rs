@@ -5,21 +5,21 @@ use std::path::Path;
 
 use serde::{Deserialize, Serialize};
 
-use crate::input::Input;
-use crate::peers::{self, Compared};
+use crate::page::Input;
+use crate::peers::Compared;
 use crate::revisions::{Histories, PaperHistory, Ratio, Row, geometric_mean};
 use crate::{PerformanceError, table};
 
 /// The file that lists the slowdowns which no recorded benchmark shows.
 const SLOWDOWNS_FILE: &str = "slowdowns.csv";
 
-#[derive(Default, Serialize)]
+#[derive(Serialize)]
 pub(crate) struct Summary<'a> {
     papers: Vec<PaperRow<'a>>,
     /// The labels of the papers' newest revisions, oldest first.
     revisions: Vec<&'a str>,
     slowdowns: Vec<Slowdown>,
-    pub(crate) peers: Vec<Compared<'a>>,
+    peers: Vec<Compared<'a>>,
     /// Whether the folder has a page of other measurements.
     has_measurements: bool,
 }
@@ -71,7 +71,7 @@ impl<'a> Summary<'a> {
         histories: &Histories<'a>,
     ) -> Result<Self, PerformanceError> {
         let mut slowdowns: Vec<Slowdown> = table::read(&folder.join(SLOWDOWNS_FILE))?;
-        let peers = peers::compared(input.peers, Some(folder))?;
+        let peers: Vec<_> = input.peers.iter().map(Compared::new).collect();
         let behind = peers
             .iter()
             .filter(|peer| !peer.time.is_plain() && peer.ratio[0] > 1.0);

@@ -3,7 +3,9 @@
 use std::path::Path;
 
 use minijinja::syntax::SyntaxConfig;
+use minijinja::value::Serde;
 use minijinja::{Environment, UndefinedBehavior};
+use serde::Serialize;
 
 use crate::PerformanceError;
 use crate::quantity;
@@ -55,4 +57,14 @@ pub(crate) fn template_error(path: &Path, error: &minijinja::Error) -> Performan
         .detail()
         .map_or_else(|| error.to_string(), str::to_owned);
     PerformanceError::invalid(path, format!("{line}{detail}"))
+}
+
+/// Renders a page. Errors name `path`.
+pub(crate) fn render(
+    path: &Path,
+    template: &str,
+    values: &impl Serialize,
+) -> Result<String, PerformanceError> {
+    let text = environment(path)?.render_str(template, Serde(values));
+    text.map_err(|error| template_error(path, &error))
 }

@@ -1,7 +1,5 @@
 //! Errors are [`anyhow::Error`]s with a complete message; [`ErrorKind`] classifies them.
 
-use std::fmt;
-
 use anyhow::Result;
 use harness_performance::PerformanceError;
 use harness_scheduler::{EngineError, StoreError};
@@ -36,28 +34,14 @@ impl ErrorKind {
 }
 
 /// An error in the user's input.
-#[derive(Debug)]
+#[derive(Debug, thiserror::Error)]
+#[error("{0}")]
 pub(crate) struct UsageError(pub(crate) String);
 
-impl fmt::Display for UsageError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&self.0)
-    }
-}
-
-impl std::error::Error for UsageError {}
-
 /// A run that was stopped. The message says how to continue.
-#[derive(Debug)]
+#[derive(Debug, thiserror::Error)]
+#[error("{0}")]
 pub(crate) struct Interrupted(pub(crate) String);
-
-impl fmt::Display for Interrupted {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&self.0)
-    }
-}
-
-impl std::error::Error for Interrupted {}
 
 /// Fails with an error of kind [`ErrorKind::Usage`].
 pub fn usage_error<T>(message: impl Into<String>) -> Result<T> {

@@ -43,7 +43,7 @@ fn an_outdated_program_neither_computes_nor_checks_results() {
     }
     world.succeed(&["list", "swalp"]);
 
-    // Permissions would not stop root, but nobody can read a folder as a file.
+    // Permissions would not stop root, but no user can read a folder as a file.
     fs::remove_file(world.path().join(SOURCE)).expect("removed");
     fs::create_dir(world.path().join(SOURCE)).expect("a new folder");
     let errors = world.fail(1, &["verify"]);

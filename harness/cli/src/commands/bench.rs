@@ -13,8 +13,8 @@ use harness_performance::origin::Origin;
 use harness_performance::trend::{TREND_FILE, Trend};
 use harness_project::Project;
 use harness_project::performance::{
-    BAR as DEFAULT_THRESHOLD, Timings, performance_page, point as describe_current_run,
-    record_seconds, recording_folder, timings,
+    Timings, performance_page, point as describe_current_run, record_seconds, recording_folder,
+    timings,
 };
 use harness_project::text;
 use harness_report::write_atomically;
@@ -24,6 +24,9 @@ use crate::args::BenchArguments;
 use crate::exit::Status;
 use crate::output;
 use crate::session::Session;
+
+/// The default of `--bar`. Benchmarks vary by about this fraction from day to day.
+const DEFAULT_THRESHOLD: f64 = 0.1;
 
 /// Reads the estimates (or the instruction counts), compares, and writes the performance report.
 pub(crate) fn bench(session: &Session, arguments: &BenchArguments) -> Result<Status> {

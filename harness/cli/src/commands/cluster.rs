@@ -30,10 +30,13 @@ pub(crate) fn submit(session: &Session, arguments: SubmitArguments) -> Result<St
         project.prepare_race(&race)?.run
     };
 
-    let mut request = SubmitRequest::new(run, arguments.shards);
-    request.local_store = arguments.local_store;
-    request.options = arguments.options;
-    request.dry_run = dry_run;
+    let request = SubmitRequest {
+        run,
+        shards: arguments.shards,
+        local_store: arguments.local_store,
+        options: arguments.options,
+        dry_run,
+    };
 
     let text = match harness_cluster::submit(project, &request)? {
         Submission::Cached => "every cell is cached; use `run` to write the reports".to_owned(),

@@ -80,25 +80,18 @@ fn regressions_text(regressions: &Regressions, markdown: bool) -> String {
 }
 
 fn as_json(comparison: &Comparison) -> Value {
-    let Comparison {
-        was,
-        is,
-        reports,
-        tables,
-        ..
-    } = comparison;
-    let Regressions {
-        found,
-        compared,
-        undecided,
-        ..
-    } = &comparison.regressions;
+    let regressions = &comparison.regressions;
     let mut value = json!({
-        "was": was, "is": is, "reports": reports, "regressions": found, "compared": compared,
-        "undecided": undecided, "inputs": comparison.inputs,
+        "was": comparison.was,
+        "is": comparison.is,
+        "reports": comparison.reports,
+        "regressions": regressions.found,
+        "compared": regressions.compared,
+        "undecided": regressions.undecided,
+        "inputs": comparison.inputs,
     });
 
-    for table in tables {
+    for table in &comparison.tables {
         let names = table.columns();
         let objects = table.rows().into_iter().map(|row| {
             let keys = names.iter().map(|name| (*name).to_owned());
@@ -214,7 +207,7 @@ fn paragraph(text: &str, markdown: bool) -> String {
 fn answers_text(comparison: &Comparison, markdown: bool) -> String {
     let mut text = String::new();
     for (paper, [before, now]) in &comparison.answers {
-        let mut rows = vec![vec!["run".to_owned(), "answer".to_owned()]];
+        let mut rows = output::headed(&["run", "answer"]);
         for (run, answers) in [(&comparison.was, before), (&comparison.is, now)] {
             if answers.is_empty() {
                 rows.push(vec![run.clone(), "This report has no answer.".to_owned()]);
@@ -281,8 +274,7 @@ fn differences_text(comparison: &Comparison, markdown: bool, verbose: bool) -> S
             title = "Means over the shared replicates that changed most";
         }
 
-        let mut rows: Vec<Vec<String>> =
-            vec![table.columns().into_iter().map(str::to_owned).collect()];
+        let mut rows = output::headed(&table.columns());
         rows.extend(
             table
                 .rows()
@@ -296,7 +288,7 @@ fn differences_text(comparison: &Comparison, markdown: bool, verbose: bool) -> S
 
 /// Returns the header and the rows of the estimates that changed, as the two reports state them.
 fn estimate_rows(comparison: &Comparison) -> Vec<Vec<String>> {
-    let mut rows = vec![["claim", "part", "was", "is"].map(str::to_owned).to_vec()];
+    let mut rows = output::headed(&["claim", "part", "was", "is"]);
     for estimate in &comparison.estimates {
         let claim = match comparison.reports {
             1 => estimate.claim.clone(),

@@ -39,11 +39,7 @@ pub(crate) fn data(session: &Session, command: &DataCommand) -> Result<Status> {
 /// does not.
 fn list(session: &Session, datasets: &Datasets) -> Result<Status> {
     let mut status = Status::Success;
-    let mut rows = vec![
-        ["dataset", "state", "rows", "columns", "title"]
-            .map(str::to_owned)
-            .to_vec(),
-    ];
+    let mut rows = output::headed(&["dataset", "state", "rows", "columns", "title"]);
     let mut listed = Vec::new();
     let mut remarks = Vec::new();
 

@@ -66,11 +66,7 @@ fn table_of_papers(project: &Project, mut papers: Vec<(&str, Outline)>, core: &[
             .unwrap_or(core.len())
     });
 
-    let mut rows = vec![
-        ["paper", "does it hold?", "title"]
-            .map(str::to_owned)
-            .to_vec(),
-    ];
+    let mut rows = output::headed(&["paper", "does it hold?", "title"]);
     for (slug, outline) in papers {
         let mark = if core.contains(&slug) { " *" } else { "" };
         let title = match outline.paper.year {

@@ -65,11 +65,7 @@ fn count_rows(plan: &RunPlan, verbose: bool) -> Vec<Vec<String>> {
     }
 
     let unit = if is_detailed { "experiment" } else { "paper" };
-    let mut rows = vec![
-        [unit, "cells", "cached", "to run"]
-            .map(str::to_owned)
-            .to_vec(),
-    ];
+    let mut rows = output::headed(&[unit, "cells", "cached", "to run"]);
     for ((paper, experiment), (total, hits)) in counts {
         let name = experiment.map_or(paper.to_owned(), |name| format!("{paper}/{name}"));
         rows.push(vec![

@@ -153,7 +153,7 @@ fn time_speedup(board: &Leaderboard<'_>, times: &StepTimes, row: &Standing) -> O
 }
 
 fn list(session: &Session, project: &Project) -> Result<Status> {
-    let mut rows = vec![vec!["race".to_owned(), "question".to_owned()]];
+    let mut rows = output::headed(&["race", "question"]);
     let mut races = Vec::new();
     for race in project.races()? {
         let question = project.load_one(race)?.manifest.paper.says.clone();

@@ -136,8 +136,7 @@ fn plan(session: &Session, request: &StabilityRequest, rerun: &[String]) -> Resu
         return Ok(Status::Success);
     }
 
-    let header = ["paper", "problem", "next look", "to run", "with all looks"];
-    let mut rows = vec![header.map(str::to_owned).to_vec()];
+    let mut rows = output::headed(&["paper", "problem", "next look", "to run", "with all looks"]);
     for plan in &plans {
         rows.push(vec![
             plan.paper.to_owned(),

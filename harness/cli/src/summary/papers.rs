@@ -15,7 +15,7 @@ use crate::{output, statements};
 /// How much is said about each of a few papers.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Detail {
-    /// What it claims, what we measured and its answer, so that all fit on one screen.
+    /// The claim, our measurement and the answer, so that all fit on one screen.
     Short,
     /// A paragraph, in which a variant's numbers stand beside the committed ones.
     Paragraph,
@@ -118,7 +118,7 @@ pub(super) fn table_of_answers(
         return None;
     }
 
-    let mut table = vec![vec!["Paper".to_owned(), "Does it hold?".to_owned()]];
+    let mut table = output::headed(&["Paper", "Does it hold?"]);
     for (paper, _) in &conclusions {
         let answer = short_answer(project, paper);
         table.push(vec![paper.paper.slug.to_owned(), answer]);
@@ -189,11 +189,7 @@ fn table_of_papers(
         "Main claims"
     };
 
-    let mut table = vec![
-        ["Paper", "Does it hold?", counts_heading]
-            .map(str::to_owned)
-            .to_vec(),
-    ];
+    let mut table = output::headed(&["Paper", "Does it hold?", counts_heading]);
     for (paper, conclusion) in conclusions {
         let counts = match conclusion.statement_counts() {
             Some(counts) if has_statements => counts,

@@ -2,11 +2,12 @@
 
 mod revisions;
 
+use harness_performance::PerformanceError;
 use harness_performance::estimates::{Estimate, Interval};
 use harness_performance::history::{History, Point};
 use harness_performance::instructions::Counts;
 use harness_performance::notes::{NOT_MEASURED, Note};
-use harness_performance::page::{Input, Page, render};
+use harness_performance::page::{Input, Report, render_folder};
 use harness_performance::seconds::ExperimentSeconds;
 
 fn about(seconds: f64) -> Interval {
@@ -38,6 +39,17 @@ fn point(name: &str, cpu: &str) -> Point {
     }
 }
 
+fn render(input: &Input<'_>) -> Result<Report, PerformanceError> {
+    let folder = harness_testkit::tempfile::tempdir().expect("a folder");
+    render_folder(input, folder.path(), &[])
+}
+
+/// Joins all pages of a report.
+fn all_text(report: &Report) -> String {
+    let pages: Vec<&str> = report.files.iter().map(|(_, text)| text.as_str()).collect();
+    pages.join("\n")
+}
+
 fn page(history: &History, notes: &[Note]) -> String {
     let page = render(&Input {
         history,
@@ -45,9 +57,8 @@ fn page(history: &History, notes: &[Note]) -> String {
         notes,
         seconds: &[],
         peers: &[],
-        bar: 0.1,
     });
-    page.expect("notes without mistakes").text
+    all_text(&page.expect("notes without mistakes"))
 }
 
 fn note(text: &str) -> [Note; 1] {
@@ -133,7 +144,6 @@ fn a_broken_note_is_named_with_its_line() {
         notes: &note("fine\n{{ tme(\"toy/a\") }}\n"),
         seconds: &[],
         peers: &[],
-        bar: 0.1,
     });
     let message = error.expect_err("an unknown function").to_string();
     assert!(
@@ -169,9 +179,9 @@ fn every_figure_has_the_day_and_the_commit_of_its_measurement() {
         notes: &[],
         seconds: &[seconds],
         peers: &[],
-        bar: 0.1,
     });
-    let Page { text, origins } = page.expect("no notes");
+    let report = page.expect("no notes");
+    let text = all_text(&report);
     // `a` was measured again, `b` was not.
     for (date, row) in [
         ("Measured on 2026-01-31 at `0123456789`.", "| b | 1.00 s"),
@@ -188,7 +198,8 @@ fn every_figure_has_the_day_and_the_commit_of_its_measurement() {
         text.contains("| mine | 90.0 s |") && text.contains("On cpu, at `def` (2026-01-02):"),
         "{text}"
     );
-    let about: Vec<(&str, &str)> = origins
+    let about: Vec<(&str, &str)> = report
+        .origins
         .iter()
         .map(|(about, origin)| (about.as_str(), origin.revision.as_str()))
         .collect();

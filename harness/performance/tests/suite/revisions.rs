@@ -49,7 +49,6 @@ fn report(table: &str, core: &[&str]) -> Report {
         notes: &[],
         seconds: &[],
         peers: &[],
-        bar: 0.1,
     };
     render_folder(&input, folder.path(), core).expect("valid files")
 }
@@ -149,10 +148,6 @@ vague/a,2026-01-31,0000,1,1,1,1,8,Toy,1.1.0
     let folder = harness_testkit::tempfile::tempdir().expect("a folder");
     let write = |name, text| std::fs::write(folder.path().join(name), text).expect("a file");
     write(REVISIONS_FILE, table);
-    write(
-        "peers.csv",
-        "paper,experiment,peer,low,high,start_up_seconds\ntoy,one,JAX,1.4,1.6,1\n",
-    );
     write("slowdowns.csv", "what,link\nSlow start,build.md\n");
     let peer = |peer: &str, peer_seconds| PeerTime {
         paper: "toy".into(),
@@ -163,6 +158,9 @@ vague/a,2026-01-31,0000,1,1,1,1,8,Toy,1.1.0
         date: "2026-01-31".into(),
         revision: "0000".into(),
         cpu: "Toy".into(),
+        low: None,
+        high: None,
+        start_up_seconds: None,
     };
     let input = Input {
         history: &History::default(),
@@ -171,13 +169,17 @@ vague/a,2026-01-31,0000,1,1,1,1,8,Toy,1.1.0
         seconds: &[],
         peers: &[
             peer("numba", 6.0),
-            peer("JAX", 2.0),
+            PeerTime {
+                low: Some(1.4),
+                high: Some(1.6),
+                start_up_seconds: Some(1.0),
+                ..peer("JAX", 2.0)
+            },
             PeerTime {
                 cpu: "Other".into(),
                 ..peer("numba", 12.0)
             },
         ],
-        bar: 0.1,
     };
     let report =
         render_folder(&input, folder.path(), &["toy", "calm", "new"]).expect("valid files");

@@ -204,7 +204,6 @@ fn remove_unused_data(store: &Path) -> Result<()> {
     Ok(())
 }
 
-/// Removes the records of all variants.
 fn remove_variant_records(store: &Path) -> Result<()> {
     for VariantRecord { path, request, .. } in variant::recorded(store)? {
         fs::remove_file(&path).with_context(|| path.display().to_string())?;

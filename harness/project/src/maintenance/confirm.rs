@@ -10,10 +10,10 @@ use harness_report::{Stability, write_atomically};
 use harness_scheduler::Work;
 
 use super::stability::execution::run_cells;
-use super::stability::operation::render_again;
 use super::stability::{FragileClaim, StabilityRequest, missing_result};
 use crate::error::usage_error;
 use crate::publish::committed::measurements;
+use crate::publish::render::render_again;
 use crate::records::evidence::confirmation::{self, FOLDER, table_digest, table_path};
 use crate::records::evidence::digest::cells;
 use crate::records::staleness::warnings::require_current;

@@ -9,12 +9,11 @@ use harness_report::{PROVENANCE_FILE, Report};
 use harness_scheduler::Estimate;
 
 use crate::error::ErrorKind;
-use crate::maintenance::stability::operation::render_again;
 use crate::maintenance::update::{self, UpdateRequest};
 use crate::maintenance::{confirm, stability};
 use crate::publish::committed::committed_folder;
 use crate::publish::inputs::Inputs;
-use crate::publish::render::render_report;
+use crate::publish::render::{render_again, render_report};
 use crate::publish::verdicts::{Verdicts, verdicts};
 use crate::records::evidence::recorded;
 use crate::records::evidence::smoke::listed;

@@ -1,20 +1,19 @@
 //! Evaluates every claim again under other root seeds.
 
 pub(super) mod execution;
-pub(super) mod operation;
 
 use std::time::Duration;
 
 use anyhow::{Result, bail};
 use harness_core::claims::{self, Verdict};
 use harness_core::manifest::Manifest;
-use harness_core::seeds::ROOT_SEED;
 use harness_core::{Outcome, Run, RunTable, Size};
 use harness_report::{Report, Stability, Tally};
 use harness_scheduler::{Engine, Estimate, Execution, Work};
 
 use crate::error::usage_error;
 use crate::publish::committed::{committed_folder, judged_seeds, measurements, stability_table};
+use crate::publish::render::render_again;
 use crate::publish::stability::pages;
 use crate::records::evidence::digest::{cells, digest, first_seed, is_current, without_controls};
 use crate::records::evidence::smoke::has_result;
@@ -22,6 +21,7 @@ use crate::records::evidence::stability::{
     TableState, folder, stability_entry, table_state, write_table,
 };
 use crate::records::privacy::redaction::redact;
+use crate::records::staleness::warnings::require_current;
 use crate::run::execution::estimates::estimate;
 use crate::run::execution::{execute, missing_data, threads};
 use crate::run::request::selection::recheck;
@@ -73,6 +73,27 @@ pub struct FragileClaim {
     pub flipped: String,
     /// The counts of the seeds' verdicts, formatted for display.
     pub verdicts: String,
+}
+
+impl Project {
+    /// Evaluates every claim under other root seeds, writes `reports/stability` and returns the fragile
+    /// claims. The papers' reports are rendered again, since they show the result.
+    pub fn stability(&self, request: &StabilityRequest) -> Result<Vec<FragileClaim>> {
+        let _files = self.enter_file_scope();
+        self.require_own("stability")?;
+        self.limit_jobs(request.jobs);
+        for paper in self.load(&request.papers)? {
+            if COMMITTED.contains(&request.size) {
+                require_current(self, paper.slug(), request.size)?;
+            }
+        }
+
+        let fragile = stability(self, request)?;
+        if COMMITTED.contains(&request.size) {
+            render_again(self, &request.papers)?;
+        }
+        Ok(fragile)
+    }
 }
 
 /// A paper, with the table that is being measured.
@@ -269,10 +290,8 @@ pub(super) fn refresh_cost(
     let stripped = without_controls(&paper.manifest);
     let engine = project.engine(project.store(), project.datasets())?;
     let mut plan = engine.plan([Work {
-        paper: &paper.paper,
         manifest: &stripped,
-        cells: cells(&stripped, size),
-        root_seed: ROOT_SEED,
+        ..paper.work(cells(&stripped, size))
     }])?;
     estimate(project, size, &mut plan)?;
 

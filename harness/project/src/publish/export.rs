@@ -16,7 +16,7 @@ use harness_report::{
 use harness_scheduler::Work;
 
 use crate::error::usage_error;
-use crate::optional::report_kind;
+use crate::optional::{measure, report_kind};
 use crate::publish::committed::{
     committed_folder, committed_origin, committed_results, context, methodology_link, reported_work,
 };
@@ -75,32 +75,28 @@ impl Project {
     /// writes those of the committed report.
     pub fn export(&self, request: &ExportRequest) -> Result<Exported> {
         let _files = self.enter_file_scope();
-        export(self, request)
-    }
-}
+        let ExportRequest { paper, size, .. } = request;
+        if let Some(record) = named::find(self, paper, *size)? {
+            let stored = StoredRun::named(self, &record, paper)?;
+            return export_variant(self, request, &record.request, stored);
+        }
 
-fn export(project: &Project, request: &ExportRequest) -> Result<Exported> {
-    let ExportRequest { paper, size, .. } = request;
-    if let Some(record) = named::find(project, paper, *size)? {
-        let stored = StoredRun::named(project, &record, paper)?;
-        return export_variant(project, request, &record.request, stored);
-    }
+        if !self.has_paper(paper)
+            && let Some(folder) = variant::folders(self.scratch_parent(), paper).pop()
+        {
+            return usage_error(format!(
+                "the cache has no run named `{paper}`, so it cannot be exported; its report and CSV files are in {}",
+                folder.display()
+            ));
+        }
 
-    if !project.has_paper(paper)
-        && let Some(folder) = variant::folders(project.scratch_parent(), paper).pop()
-    {
-        return usage_error(format!(
-            "the cache has no run named `{paper}`, so it cannot be exported; its report and CSV files are in {}",
-            folder.display()
-        ));
+        if let Some((slug, _)) = paper.split_once('/') {
+            let run = RunRequest::new(paper, *size).resolved()?;
+            let stored = StoredRun::cached(self, &run, slug)?;
+            return export_variant(self, request, &run, stored);
+        }
+        export_paper(self, request)
     }
-
-    if let Some((slug, _)) = paper.split_once('/') {
-        let run = RunRequest::new(paper, *size).resolved()?;
-        let stored = StoredRun::cached(project, &run, slug)?;
-        return export_variant(project, request, &run, stored);
-    }
-    export_paper(project, request)
 }
 
 /// Exports a paper's own run from the cache or, at full size, from its committed report.
@@ -125,14 +121,7 @@ fn export_paper(project: &Project, request: &ExportRequest) -> Result<Exported> 
 
     let table = stored(project, &work, &origin.command)?;
     let context = context(project, &with_full_size(project, &paper, *size), *size)?;
-    let results = Results::measure(
-        &paper.manifest,
-        report_kind(&paper.manifest),
-        paper.paper.checks,
-        *size,
-        &table,
-        &context,
-    );
+    let results = measure(&paper.paper, &paper.manifest, *size, &table, &context);
 
     let metadata = metadata(
         project,
@@ -142,13 +131,8 @@ fn export_paper(project: &Project, request: &ExportRequest) -> Result<Exported> 
         &context,
         paper.paper.manifest,
     )?;
-    let mut files = export_as(
-        &results,
-        report_kind(results.manifest),
-        &table,
-        *format,
-        &metadata,
-    )?;
+    let kind = report_kind(&paper.manifest);
+    let mut files = export_as(&results, kind, &table, *format, &metadata)?;
     if let (true, ExportFormat::Data(format)) = (has_frames, format) {
         files.extend(results.frame_files(*format)?);
     }
@@ -195,13 +179,8 @@ fn export_committed(
                 command,
                 ..RoCrate::default()
             };
-            export_as(
-                &results,
-                report_kind(results.manifest),
-                &RunTable::default(),
-                format,
-                &about,
-            )?
+            let kind = report_kind(&paper.manifest);
+            export_as(&results, kind, &RunTable::default(), format, &about)?
         }
     };
     let cells = results.report.cells.iter();
@@ -213,7 +192,6 @@ fn export_committed(
     }))
 }
 
-/// Exports the results of a variant.
 fn export_variant(
     project: &Project,
     request: &ExportRequest,
@@ -242,14 +220,7 @@ fn export_variant(
     };
     let needs_claims = [ExportFormat::Latex, Format::Junit.into()].contains(&request.format);
     let results = match definition {
-        Definition::Current => Results::measure(
-            manifest,
-            report_kind(manifest),
-            paper.checks,
-            run.size,
-            &table,
-            &context,
-        ),
+        Definition::Current => measure(paper, manifest, run.size, &table, &context),
         Definition::Lost(_) if needs_claims => {
             return usage_error(format!(
                 "this format needs the manifest of `{target}`; allowed: parquet, csv, json"
@@ -273,13 +244,8 @@ fn export_variant(
     });
     let text: String = generated.unwrap_or_else(|| paper.manifest.to_owned());
     let metadata = metadata(project, request, &results, origin, &context, &text)?;
-    let files = export_as(
-        &results,
-        report_kind(results.manifest),
-        &table,
-        request.format,
-        &metadata,
-    )?;
+    let kind = report_kind(manifest);
+    let files = export_as(&results, kind, &table, request.format, &metadata)?;
     write(&request.folder, &files, exported_cells(&table))
 }
 

@@ -68,6 +68,15 @@ impl Project {
     }
 }
 
+/// Renders the reports of some papers, or of all, and the overview.
+pub(crate) fn render_again(project: &Project, slugs: &[String]) -> Result<()> {
+    let check_only = false;
+    for paper in project.load(slugs)? {
+        render_paper(project, &paper, &COMMITTED, check_only)?;
+    }
+    overview(project, check_only).map(drop)
+}
+
 /// Renders a paper's existing reports of these sizes, and returns the files that differ.
 fn render_paper(
     project: &Project,

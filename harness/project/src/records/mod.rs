@@ -1,4 +1,4 @@
-//! What a report records about its origin, and whether the report and its evidence still hold.
+//! Records the origin of a report, and decides whether the report and its evidence still hold.
 
 pub(crate) mod evidence;
 pub(crate) mod privacy;

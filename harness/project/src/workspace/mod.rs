@@ -31,9 +31,11 @@ use std::time::Instant;
 use anyhow::{Context as _, Result};
 use harness_core::claims::Evidence;
 use harness_core::manifest::{ExperimentSpec, Manifest};
+use harness_core::seeds::ROOT_SEED;
 use harness_core::user_file::{EnteredScope, FileScope};
-use harness_core::{Paper, Size};
+use harness_core::{Cell, Paper, Size};
 use harness_report::JudgedSeeds;
+use harness_scheduler::Work;
 
 use self::config::Config;
 
@@ -94,6 +96,16 @@ impl LoadedPaper {
 
     pub(crate) const fn slug(&self) -> &'static str {
         self.paper.slug
+    }
+
+    /// Selects these cells, with the default root seed.
+    pub(crate) fn work(&self, cells: Vec<Cell>) -> Work<'_> {
+        Work {
+            paper: &self.paper,
+            manifest: &self.manifest,
+            cells,
+            root_seed: ROOT_SEED,
+        }
     }
 }
 

@@ -1,4 +1,4 @@
-//! What a user's program prints reaches the terminal, but no file that Git would commit.
+//! The output of a user's program reaches the terminal, but no file that Git would commit.
 
 use std::fs;
 use std::process::Command;

@@ -16,7 +16,7 @@ pub(super) fn verdicts_text(comparison: &Comparison, style: Style) -> String {
     let Some(table) = comparison.tables.first() else {
         return text;
     };
-    let mut rows = vec![["claim", "verdict"].map(str::to_owned).to_vec()];
+    let mut rows = output::headed(&["claim", "verdict"]);
     for row in table.rows() {
         let [name, was, is] = [0, 1, 2].map(|column| field(&row[column]));
         let claim = comparison.claims.iter().find(|claim| claim.name == name);
@@ -36,7 +36,7 @@ fn conclusion_text(conclusion: &ChangedConclusion, style: Style) -> String {
         return format!("{title}.\n\n");
     }
 
-    let mut rows = vec![["result", "statement"].map(str::to_owned).to_vec()];
+    let mut rows = output::headed(&["result", "statement"]);
     for statement in &conclusion.statements {
         let central = if statement.is_central {
             "Main result: "

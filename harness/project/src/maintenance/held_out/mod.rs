@@ -17,9 +17,9 @@ use harness_scheduler::Datasets;
 
 pub use self::plan::HeldOutPlan;
 use super::stability::StabilityRequest;
-use super::stability::operation::render_again;
 use crate::error::{ErrorKind, unknown, usage_error};
 use crate::publish::committed::measurements;
+use crate::publish::render::render_again;
 use crate::records::evidence::held_out::FOLDER;
 use crate::records::staleness::warnings::warn_of_report;
 use crate::records::staleness::{Stamp, messages, report_changes};

@@ -3,7 +3,6 @@
 use std::collections::BTreeSet;
 
 use anyhow::Result;
-use harness_core::seeds::ROOT_SEED;
 use harness_report::held_out::{LOOKS, at_look};
 use harness_scheduler::Work;
 
@@ -80,10 +79,8 @@ fn plan(
         let mut needed = BTreeSet::from_iter(cells(&pending.manifest, SIZE));
         needed.extend(cells(&manifest.with_tests(&undecided), SIZE));
         let mut plan = engine.plan([Work {
-            paper: &paper.paper,
             manifest: &manifest,
-            cells: needed.into_iter().collect(),
-            root_seed: ROOT_SEED,
+            ..paper.work(needed.into_iter().collect())
         }])?;
         estimate(project, SIZE, &mut plan)?;
         anyhow::Ok(RunPlan::new(project, &engine, &plan, jobs))

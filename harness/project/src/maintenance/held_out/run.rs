@@ -7,7 +7,6 @@ use std::path::Path;
 use anyhow::{Result, bail};
 use harness_core::claims::{self, Verdict};
 use harness_core::manifest::{self, HeldOutDigests, HeldOutRun, Manifest, join_files};
-use harness_core::seeds::ROOT_SEED;
 use harness_core::shell::quoted;
 use harness_report::held_out::{
     Judged, RunLabels, SAME_SETTING, Summary, append_look, setting, take_looks,
@@ -43,10 +42,8 @@ pub(super) fn run(
     let read: RefCell<Option<BTreeSet<String>>> = RefCell::default();
     let measure = |manifest: &Manifest| {
         let work = Work {
-            paper: &paper.paper,
             manifest,
-            cells: cells(manifest, SIZE),
-            root_seed: ROOT_SEED,
+            ..paper.work(cells(manifest, SIZE))
         };
         let (runs, has_cached) = run_cells(project, work, folder.clone(), jobs)?;
         let is_unobserved = has_cached && read.borrow().is_none();

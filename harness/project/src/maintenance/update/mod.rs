@@ -9,15 +9,14 @@ use std::time::Duration;
 
 use anyhow::{Result, bail};
 
-use harness_core::seeds::ROOT_SEED;
 use harness_core::{Outcome, Run, RunTable, Size};
 use harness_report::{Context, Report, Results};
-use harness_scheduler::{Engine, Plan, Work};
+use harness_scheduler::{Engine, Plan};
 
 use self::committed::CommittedReport;
 use self::reuse::{ReusePlan, SIZE};
 use crate::error::usage_error;
-use crate::optional::report_kind;
+use crate::optional::measure;
 use crate::publish::committed::context_of;
 use crate::publish::digests;
 use crate::publish::overview::overview;
@@ -244,14 +243,7 @@ impl Update {
         let folder = project.reports(SIZE).join(slug);
 
         let local = LocalRecord::read(project, &folder);
-        let partial = Results::measure(
-            manifest,
-            report_kind(manifest),
-            paper.paper.checks,
-            SIZE,
-            runs,
-            &Context::default(),
-        );
+        let partial = measure(&paper.paper, manifest, SIZE, runs, &Context::default());
         let report = reuse.complete(slug, partial.report);
         let mut evidence = Arc::clone(&paper.evidence);
         evidence::compare(
@@ -322,12 +314,8 @@ impl Update {
     }
 
     fn plan(&self, project: &Project) -> Result<Plan<'_>> {
-        let mut plan = self.engine.plan([Work {
-            paper: &self.paper.paper,
-            manifest: &self.paper.manifest,
-            cells: self.reuse.needed.iter().cloned().collect(),
-            root_seed: ROOT_SEED,
-        }])?;
+        let cells = self.reuse.needed.iter().cloned().collect();
+        let mut plan = self.engine.plan([self.paper.work(cells)])?;
         estimate(project, SIZE, &mut plan)?;
         missing_data::warn(project, &self.engine, &plan);
         Ok(plan)

@@ -24,6 +24,7 @@ use crate::workspace::scratch::Scratch;
 pub(super) type Key = (String, String);
 
 /// A set of reports.
+#[derive(Default)]
 pub(super) struct ReportSet {
     /// The name that the user gave.
     pub(super) label: String,
@@ -56,12 +57,7 @@ impl ReportSet {
     pub(super) fn find(project: &Project, name: &str) -> Result<Self> {
         let mut side = Self {
             label: name.to_owned(),
-            reports: BTreeMap::new(),
-            claims: BTreeMap::new(),
-            conclusions: BTreeMap::new(),
-            answers: BTreeMap::new(),
-            inputs: BTreeMap::new(),
-            records: BTreeMap::new(),
+            ..Self::default()
         };
 
         if let Some(folders) = folders(project, name) {

@@ -7,6 +7,6 @@ mod timings;
 
 pub use outdated::outdated;
 pub(crate) use page::pictures;
-pub use page::{BAR, performance_page, point, recording_folder};
+pub use page::{performance_page, point, recording_folder};
 pub use seconds::record_seconds;
 pub use timings::{Timings, timings};

@@ -15,9 +15,6 @@ use crate::publish::committed::write_or_check;
 use crate::workspace::Project;
 use crate::workspace::provenance::{commit_date, cpu, revision};
 
-/// The default regression threshold. Benchmarks vary by about this fraction from day to day.
-pub const BAR: f64 = 0.1;
-
 /// Describes the current revision and machine as a point of the benchmark history.
 pub fn point(project: &Project, save: Option<&str>) -> Result<Point> {
     let (commit, dirty) = revision(&project.root);
@@ -124,7 +121,6 @@ pub(super) fn page(project: &Project) -> Result<Report> {
         notes: &notes(project)?,
         seconds: &paper_seconds(project)?,
         peers: &peers::read(&folder)?,
-        bar: BAR,
     };
     Ok(render_folder(&input, &folder, &project.core_slugs())?)
 }

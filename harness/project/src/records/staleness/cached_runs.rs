@@ -8,7 +8,7 @@ use anyhow::Result;
 use harness_core::claims::{self, Finding};
 use harness_core::manifest::Study;
 use harness_core::{Cell, Run, RunTable, Size};
-use harness_report::{CellRow, Context, Provenance, Report, Results, code, read_runs};
+use harness_report::{CellRow, Context, Provenance, Report, code, read_runs};
 use harness_scheduler::{Component, Engine, Plan, Reason, Work};
 use harness_study::is_code;
 
@@ -19,7 +19,7 @@ use super::definition::Definition;
 use super::files::ProgramFiles;
 use super::local::LocalRecord;
 use super::record::{FileDigests, Record, RecordFile};
-use crate::optional::report_kind;
+use crate::optional::measure;
 use crate::optional::study::script::{
     changed_packages, has_only_other_variables, is_variable, short_fingerprint, tracked_inputs,
 };
@@ -179,16 +179,8 @@ impl OwnReport<'_> {
     }
 
     fn measure(self, runs: &RunTable) -> Report {
-        let (manifest, checks) = (&self.paper.manifest, self.paper.paper.checks);
-        Results::measure(
-            manifest,
-            report_kind(manifest),
-            checks,
-            self.size,
-            runs,
-            &Context::default(),
-        )
-        .report
+        let (paper, manifest) = (&self.paper.paper, &self.paper.manifest);
+        measure(paper, manifest, self.size, runs, &Context::default()).report
     }
 }
 

@@ -14,7 +14,7 @@ use harness_formats::outcomes;
 use harness_report::{Context, Files, Report, Results};
 use harness_scheduler::Execution;
 
-use crate::optional::report_kind;
+use crate::optional::measure;
 use crate::publish::committed::{committed_folder, context, is_embedded, with_line_feeds};
 use crate::publish::digests::{self, stored_files};
 use crate::publish::full_size::with_full_size;
@@ -234,14 +234,7 @@ impl DifferenceLog {
         let committed = committed_folder(project, size, slug);
         let mut reported = Report::read(&committed)?;
 
-        let mut results = Results::measure(
-            manifest,
-            report_kind(manifest),
-            paper.paper.checks,
-            size,
-            table,
-            &context,
-        );
+        let mut results = measure(&paper.paper, manifest, size, table, &context);
         if is_redacted(&mut reported) {
             redact(project, manifest, &committed, &mut results.report);
             results = Results::judge(manifest, size, results.report, &context);

@@ -4,7 +4,6 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use anyhow::Result;
-use harness_core::seeds::ROOT_SEED;
 use harness_core::{Cell, Size, grid};
 use harness_report::{PROVENANCE_FILE, Provenance};
 use harness_scheduler::{Identity, Recorded, Work};
@@ -56,13 +55,8 @@ impl CellSample<'_> {
             }
         }
 
-        let work = papers.iter().zip(chosen).map(|(paper, cells)| Work {
-            paper: &paper.paper,
-            manifest: &paper.manifest,
-            cells,
-            root_seed: ROOT_SEED,
-        });
-        Ok(work.collect())
+        let chosen = papers.iter().zip(chosen);
+        Ok(chosen.map(|(paper, cells)| paper.work(cells)).collect())
     }
 
     fn rank(&self, cell: &Cell) -> [u8; 32] {

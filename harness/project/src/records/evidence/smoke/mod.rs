@@ -9,10 +9,9 @@ use std::{fs, io};
 
 use anyhow::{Context as _, Result};
 use harness_core::manifest::{ExperimentSpec, Manifest, NativeArithmetic};
-use harness_core::seeds::ROOT_SEED;
 use harness_core::{Cell, Outcome, Run, RunTable, Size, grid};
 use harness_report::{Report, write_atomically};
-use harness_scheduler::{Datasets, Work};
+use harness_scheduler::Datasets;
 use serde::{Deserialize, Serialize};
 
 use crate::records::verify::native::Samples;
@@ -346,12 +345,7 @@ fn run_uncached(
     let scratch = Scratch::new(&project.store(), project.observer())?;
     let engine = project.engine(scratch.path().join("store"), datasets)?;
     let engine = engine.with_recorded(Vec::new());
-    let plan = engine.plan([Work {
-        paper: &paper.paper,
-        manifest: &paper.manifest,
-        cells,
-        root_seed: ROOT_SEED,
-    }])?;
+    let plan = engine.plan([paper.work(cells)])?;
 
     // Reports are written in parallel, so under a limit the papers take turns.
     let limit = project.job_limit();

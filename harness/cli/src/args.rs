@@ -6,7 +6,7 @@ use std::path::PathBuf;
 use clap::error::{ContextKind, ContextValue};
 use clap::{Args, CommandFactory as _, Parser, Subcommand};
 use harness_core::Size;
-use harness_report::ExportFormat;
+use harness_report::Format;
 
 mod cluster;
 mod groups;
@@ -539,7 +539,7 @@ pub(crate) struct ExportArguments {
     pub(crate) folder: PathBuf,
     /// parquet, csv, json, latex, junit or ro-crate
     #[arg(long, default_value = "parquet")]
-    pub(crate) format: ExportFormat,
+    pub(crate) format: Format,
     /// Problem size: smoke, quick, full or large
     #[arg(long, default_value = "quick")]
     pub(crate) size: Size,

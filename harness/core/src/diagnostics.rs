@@ -1,5 +1,6 @@
 //! Diagnostics for a text file, each shown with its source line and the allowed values.
 
+use std::collections::BTreeSet;
 use std::fmt;
 
 /// The maximum length of a source excerpt, in characters.
@@ -145,6 +146,21 @@ pub fn listed(mut items: impl Iterator<Item = String>, shown: usize, separator: 
         0 => text,
         more => format!("{text}{separator}and {more} more"),
     }
+}
+
+/// Joins the distinct phrases with semicolons, and only counts those after the first `shown` if there are several.
+pub fn first_few(phrases: impl IntoIterator<Item = String>, shown: usize) -> String {
+    let mut seen = BTreeSet::new();
+    let mut distinct = Vec::from_iter(phrases);
+    distinct.retain(|phrase| seen.insert(phrase.clone()));
+    let shown = shown + usize::from(distinct.len() == shown + 1);
+    listed(distinct.into_iter(), shown, "; ")
+}
+
+/// Returns a phrase such as "2 revised" for each count that is not zero.
+pub fn nonzero_counts<'a>(counts: impl IntoIterator<Item = (usize, &'a str)>) -> Vec<String> {
+    let nonzero = counts.into_iter().filter(|(count, _)| *count > 0);
+    nonzero.map(|(count, it)| format!("{count} {it}")).collect()
 }
 
 /// Joins names for a message, truncating long lists.

@@ -13,6 +13,11 @@ pub const fn is_pilot(replicate: u32) -> bool {
     replicate >= FIRST_PILOT
 }
 
+/// Returns whether a cell with this outcome has recorded metrics.
+pub const fn has_results(outcome: &Outcome) -> bool {
+    !matches!(outcome, Outcome::Skipped { .. } | Outcome::Failed { .. })
+}
+
 /// Finished cells, ordered by paper, experiment, axes and replicate.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct RunTable(Vec<Run>);
@@ -36,13 +41,8 @@ impl RunTable {
         if self.0.iter().all(is_measured) {
             return Cow::Borrowed(self);
         }
-        Cow::Owned(Self(
-            self.0
-                .iter()
-                .filter(|run| is_measured(run))
-                .cloned()
-                .collect(),
-        ))
+        let measured = self.0.iter().filter(|run| is_measured(run));
+        Cow::Owned(Self(measured.cloned().collect()))
     }
 
     /// Returns the run of one cell.

@@ -194,11 +194,12 @@ fn part_rows<'a>(
     rows
 }
 
-/// Builds the table `parts`.
-pub fn parts<'a>(claims: impl IntoIterator<Item = &'a Finding>) -> DataFrame {
+/// Builds the table `parts`, with the `warnings` of each claim.
+pub fn parts<'a>(claims: impl IntoIterator<Item = &'a Finding>, warnings: &Warnings) -> DataFrame {
     let rows = part_rows(claims);
     let claims = || rows.iter().map(|(claim, ..)| claim);
     let parts = || rows.iter().map(|(.., part)| part);
+    let lines = claims().map(|claim| Some(warnings.get(&claim.claim)?.join("\n")));
     table(vec![
         column("claim", claims().map(|claim| claim.claim.as_str())),
         column("verdict", claims().map(|claim| claim.verdict.name())),
@@ -211,16 +212,6 @@ pub fn parts<'a>(claims: impl IntoIterator<Item = &'a Finding>) -> DataFrame {
         column("high", parts().map(|part| part.high)),
         column("margin", parts().map(|part| part.margin)),
         column("state", parts().map(|part| part.state.name())),
+        column("warnings", lines),
     ])
-}
-
-/// Builds the table `parts`, with the `warnings` of each claim.
-pub fn warned_parts(claims: &[&Finding], warnings: &Warnings) -> DataFrame {
-    let rows = part_rows(claims.iter().copied());
-    let lines = rows
-        .iter()
-        .map(|(claim, ..)| Some(warnings.get(&claim.claim)?.join("\n")));
-    let mut columns = parts(claims.iter().copied()).into_columns();
-    columns.push(column("warnings", lines));
-    table(columns)
 }

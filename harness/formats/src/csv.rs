@@ -152,20 +152,18 @@ pub(crate) fn unmarked(field: &str) -> &str {
 
 /// Encodes rows of text. For a long table this takes less time and memory than a data frame.
 pub(crate) fn write_rows<'a, const N: usize>(
-    header: [&str; N],
+    header: [&'a str; N],
     rows: impl Iterator<Item = [Cow<'a, str>; N]>,
 ) -> Vec<u8> {
-    let mut file = csv::Writer::from_writer(Vec::new());
-    record(&mut file, header.into_iter());
-    rows.for_each(|row| record(&mut file, row.into_iter()));
-    // Flushing to a vector cannot fail.
-    file.into_inner().unwrap_or_default()
+    write_texts(std::iter::once(header.map(Cow::from)).chain(rows))
 }
 
 /// Encodes rows of text whose first is the header. Unlike a data frame's, its names may repeat.
-pub fn write_texts(rows: impl Iterator<Item = Vec<String>>) -> Vec<u8> {
+pub fn write_texts(rows: impl IntoIterator<Item: IntoIterator<Item: AsRef<str>>>) -> Vec<u8> {
     let mut file = csv::Writer::from_writer(Vec::new());
-    rows.for_each(|row| record(&mut file, row.iter()));
+    for row in rows {
+        record(&mut file, row.into_iter());
+    }
     // Flushing to a vector cannot fail.
     file.into_inner().unwrap_or_default()
 }

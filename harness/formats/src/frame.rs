@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use harness_core::axes::Axes;
-use polars::prelude::{Column, DataFrame, DataType};
+use polars::prelude::{Column, DataFrame, DataType, NamedFrom, Series};
 
 use crate::csv::AXIS_PREFIX;
 use crate::tidy::axis_columns;
@@ -81,6 +81,15 @@ impl<'a, Row> FrameBuilder<'a, Row> {
     pub fn flag(self, name: &str, value: impl Fn(&'a Row) -> bool) -> Self {
         let values = self.rows.iter().map(value).collect();
         self.with(flags(name, values))
+    }
+
+    /// Adds a column whose type is that of its values.
+    pub fn column<T, Kind: ?Sized>(self, name: &str, value: impl Fn(&'a Row) -> T) -> Self
+    where
+        Series: NamedFrom<Vec<T>, Kind>,
+    {
+        let values = self.rows.iter().map(value);
+        self.with(column(name, values))
     }
 
     fn with(mut self, column: Column) -> Self {

@@ -9,7 +9,7 @@ use harness_core::grid;
 use harness_core::manifest::{
     ExperimentSpec, Figure, FigureX, Manifest, Selection, TableSpec, TuningSpec,
 };
-use harness_core::run::{Curve, Outcome, Run, RunTable};
+use harness_core::run::{Curve, Run, RunTable, has_results};
 use harness_core::size::Size;
 use harness_core::tuning::Tuner;
 use harness_core::value::Value;
@@ -46,11 +46,7 @@ impl<'a> ExperimentRuns<'a> {
             let cell = &run.cell;
             let is_in_experiment =
                 cell.paper == manifest.paper.slug && cell.experiment == experiment.name;
-            let has_no_metrics = matches!(
-                run.outcome,
-                Outcome::Skipped { .. } | Outcome::Failed { .. }
-            );
-            if is_in_experiment && cell.replicate < replicates && !has_no_metrics {
+            if is_in_experiment && cell.replicate < replicates && has_results(&run.outcome) {
                 runs.entry(&cell.axes).or_default().push(run);
             }
         }

@@ -46,7 +46,7 @@ impl<'a> Grids<'a> {
             let controls = manifest
                 .claims
                 .iter()
-                .filter(|claim| claim.tests.iter().any(|test| test.experiment == spec.name))
+                .filter(|claim| claim.reads(&spec.name))
                 .flat_map(|claim| &claim.controls)
                 .collect();
             (spec.name.as_str(), (grid::points(spec, size), controls))
@@ -74,11 +74,7 @@ impl<'a> Grids<'a> {
 
     /// Returns whether a cell is a measured run of the grid, at a setting that tuning has not rejected.
     fn is_winner(&self, cell: &Cell) -> bool {
-        let has = |setting: &Axes| {
-            setting
-                .iter()
-                .all(|(axis, it)| cell.axes.get(axis) == Some(it))
-        };
+        let has = |setting| grid::has(&cell.axes, setting);
         let winners = self.winners.get(cell.experiment.as_str());
         !is_pilot(cell.replicate)
             && !self.is_control(cell)

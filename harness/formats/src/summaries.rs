@@ -124,6 +124,13 @@ pub struct FigureRow {
     pub y: Summary,
 }
 
+impl FigureRow {
+    /// Returns whether two rows belong to the same series of the same panel.
+    pub fn is_same_curve(&self, other: &Self) -> bool {
+        self.series == other.series && self.panel == other.panel
+    }
+}
+
 /// The two kinds of line in a figure.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum FigureKind {

@@ -50,7 +50,7 @@ mod workspace;
 
 pub use error::{ErrorKind, error_text, unknown, usage_error};
 pub use harness_core::{Paper, Size};
-pub use harness_report::{ExportFormat, Format};
+pub use harness_report::Format;
 pub use harness_scheduler::{BuildFacts, Finished, PaperFacts, Progress};
 pub use maintenance::check::Checked;
 pub use maintenance::clean::Cleanup;

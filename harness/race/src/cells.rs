@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use harness_core::axes::Axes;
 use harness_core::grid;
 use harness_core::manifest::Manifest;
-use harness_core::run::{Outcome, Run, RunTable};
+use harness_core::run::{Run, RunTable, has_results};
 use harness_core::size::Size;
 
 /// Returns the runs of an experiment that have results, except those of claims' controls. Runs outside
@@ -27,10 +27,6 @@ pub(super) fn finished<'a>(
                 && has_results(&run.outcome)
         })
         .collect()
-}
-
-pub(super) const fn has_results(outcome: &Outcome) -> bool {
-    !matches!(outcome, Outcome::Skipped { .. } | Outcome::Failed { .. })
 }
 
 /// Returns the points of an experiment that only controls read.

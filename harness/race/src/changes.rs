@@ -21,7 +21,6 @@ const TOLERANCE: f64 = 1e-9;
 
 /// The change of one method's score, on the problems, budgets and replicates that both reports have.
 #[derive(Clone, Debug, PartialEq)]
-#[non_exhaustive]
 pub struct ScoreChange {
     /// The method's name.
     pub method: String,
@@ -51,7 +50,6 @@ impl ScoreChange {
 
 /// The changes of the entries' scores, or of the baselines' if the earlier report has no entry.
 #[derive(Clone, Debug, Default, PartialEq)]
-#[non_exhaustive]
 pub struct ScoreChanges {
     /// The methods that could be compared, by name.
     pub changes: Vec<ScoreChange>,

@@ -10,7 +10,7 @@ use harness_formats::axes_text::{decode, decode_value, encode, encode_value};
 use harness_formats::summaries::{Band, FigureKind, FigureRow, Summary};
 use harness_formats::trials::TRIALS;
 use harness_report::figure::{Plot, Styles};
-use harness_report::{Report, Results, file_stem, list};
+use harness_report::{Chart, Report, Results, file_stem, list};
 use kit_race::names::LOSS;
 use serde::Serialize;
 
@@ -34,16 +34,6 @@ const ENTRY_STYLES: [usize; MAX_EMPHASISED] = [1, 7, 3, 2];
 const RATE_BINS: f64 = 10.0;
 /// The number of steps between the lowest and the highest threshold of the accuracy profile.
 const PROFILE_STEPS: u32 = 60;
-
-/// A drawn figure.
-pub(crate) struct RaceFigure {
-    /// The file name without folder and extension.
-    pub(crate) stem: String,
-    pub(crate) plot: Plot,
-    pub(crate) caption: String,
-    /// The points that it shows.
-    pub(crate) rows: Vec<FigureRow>,
-}
 
 /// One point of a convergence curve.
 #[derive(Clone, Debug, PartialEq, Serialize)]
@@ -89,7 +79,7 @@ pub fn curves(results: &Results<'_>) -> Vec<CurvePoint> {
 }
 
 /// Returns the convergence curves, largest budget first, the accuracy profile and the tuning figure.
-pub(crate) fn figures(results: &Results<'_>, board: &Leaderboard<'_>) -> Vec<RaceFigure> {
+pub(crate) fn figures(results: &Results<'_>, board: &Leaderboard<'_>) -> Vec<Chart> {
     let curves = curve_rows(&results.report).into_iter().rev();
     let mut drafts: Vec<Draft> = curves
         .map(|(budget, rows)| convergence(board, budget, rows))
@@ -119,7 +109,7 @@ struct Draft {
 impl Draft {
     /// Plots the best `MAX_SERIES` methods. Returns `None` if the race's experiment is missing or a
     /// series belongs to none of those methods.
-    fn draw(mut self, board: &Leaderboard<'_>) -> Option<RaceFigure> {
+    fn draw(mut self, board: &Leaderboard<'_>) -> Option<Chart> {
         let shown = &board.standings[..board.standings.len().min(MAX_SERIES)];
         if shown.len() < board.standings.len() {
             let kept: BTreeSet<String> = shown.iter().map(|row| series(&row.id)).collect();
@@ -154,7 +144,7 @@ impl Draft {
             }
         }
 
-        Some(RaceFigure {
+        Some(Chart {
             stem: file_stem(EXPERIMENT, &self.figure.id),
             plot,
             caption: self.caption,

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use harness_core::{Axes, Run, RunTable, Value};
 use harness_formats::frame::{FrameBuilder, INTERVAL};
-use harness_formats::summaries::Band;
+use harness_formats::summaries::{Band, FigureRow};
 use harness_formats::trials::TRIAL;
 use harness_report::Results;
 use harness_report::frames::{FigurePoint, Frames, figures_frame, row_axes};
@@ -62,21 +62,11 @@ fn with_speedup<'a, Row>(
     speedup: impl Fn(&'a Row) -> Option<&'a Speedup>,
 ) -> FrameBuilder<'a, Row> {
     columns
-        .float("speedup", |row| {
-            speedup(row).and_then(|speedup| speedup.estimate)
-        })
-        .float("speedup_ci_low", |row| {
-            speedup(row).and_then(|speedup| speedup.low)
-        })
-        .float("speedup_ci_high", |row| {
-            speedup(row).and_then(|speedup| speedup.high)
-        })
-        .float("speedup_above", |row| {
-            speedup(row).and_then(|speedup| speedup.above)
-        })
-        .float("speedup_below", |row| {
-            speedup(row).and_then(|speedup| speedup.below)
-        })
+        .float("speedup", |row| speedup(row)?.estimate)
+        .float("speedup_ci_low", |row| speedup(row)?.low)
+        .float("speedup_ci_high", |row| speedup(row)?.high)
+        .float("speedup_above", |row| speedup(row)?.above)
+        .float("speedup_below", |row| speedup(row)?.below)
 }
 
 /// Returns the paired comparisons: a ratio of errors, or a lead if the scores are not logarithms.
@@ -92,11 +82,9 @@ fn comparisons(board: &Leaderboard<'_>) -> DataFrame {
         .text("verdict", |row| row.verdict)
         .float("ratio", |row| row.lead.is_none().then_some(row.ratio))
         .float("lead", |row| row.lead.map(|lead| lead.mean))
-        .ends(INTERVAL, |row| {
-            Some(
-                row.lead
-                    .map_or([row.low, row.high], |lead| [lead.low, lead.high]),
-            )
+        .ends(INTERVAL, |row| match row.lead {
+            Some(lead) => Some([lead.low, lead.high]),
+            None => Some([row.low, row.high]),
         })
         .finish()
 }
@@ -115,10 +103,8 @@ fn with_short_names(results: &Results<'_>, mut axes: Axes) -> Axes {
 /// Returns the points of a race's curves; none for a paper.
 fn curve_points<'a>(results: &'a Results<'_>) -> Vec<FigurePoint<'a>> {
     let mut points = Vec::new();
-    let (Some(_), Some(spec)) = (
-        results.manifest.race(),
-        results.manifest.experiment(EXPERIMENT),
-    ) else {
+    let spec = results.manifest.experiment(EXPERIMENT);
+    let Some(spec) = spec.filter(|_| results.manifest.has_leaderboard()) else {
         return points;
     };
 
@@ -127,7 +113,7 @@ fn curve_points<'a>(results: &'a Results<'_>) -> Vec<FigurePoint<'a>> {
         let Some(budget) = stem.strip_prefix(CURVES) else {
             continue;
         };
-        for curve in rows.chunk_by(|a, b| a.series == b.series && a.panel == b.panel) {
+        for curve in rows.chunk_by(FigureRow::is_same_curve) {
             let axes = row_axes(&curve[0], Some("problem")).with("budget", Value::parse(budget));
             let axes = with_short_names(results, axes);
             points.extend(curve.iter().map(|row| FigurePoint {

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use harness_core::claims::Verdict;
 use harness_core::manifest::Manifest;
+use harness_core::run::has_results;
 use harness_core::statistics::{mean, mean_interval};
 use harness_core::value::Value;
 use harness_formats::trials::TRIALS;
@@ -11,7 +12,7 @@ use harness_report::Results;
 use kit_race::MAX_SCORE;
 use kit_race::names::{self, FINAL_METRIC, INITIAL_LOSS, LINEAR, LOSS, METRIC, RECIPE, TUNED_ONCE};
 
-use super::cells::{control_points, has_results};
+use super::cells::control_points;
 use super::comparison::corrected;
 use super::runs::{Runs, ScoredRun, differences, replicate_scores};
 use super::speedup::ReferenceCurve;
@@ -321,14 +322,6 @@ impl<'a> Leaderboard<'a> {
         } else {
             entries
         }
-    }
-
-    /// Returns the names of the methods under test: the entries, or else the leader.
-    pub fn judged(&self) -> Vec<&str> {
-        self.under_test()
-            .into_iter()
-            .map(|standing| standing.method.as_str())
-            .collect()
     }
 
     /// Returns the methods under test for which a table has a column: all, or the best if there are many.

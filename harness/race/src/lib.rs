@@ -57,11 +57,6 @@ const REFERENCE_RUNS: &str = "reference-runs";
 const RECIPE_RUNS: &str = "recipes-runs";
 const RECIPES_REFERENCE_RUNS: &str = "recipes-reference-runs";
 
-/// Returns whether a manifest describes a race.
-pub fn is_race(manifest: &Manifest) -> bool {
-    manifest.race().is_some()
-}
-
 /// Returns whether a race has experiments that test how far its leaderboard can be trusted.
 fn has_checks(manifest: &Manifest) -> bool {
     manifest

@@ -3,12 +3,11 @@
 use harness_core::manifest::ExperimentSpec;
 use harness_formats::escape::{escape_literal, escape_markdown, escape_outside_code};
 use harness_formats::trials::TRIALS;
-use harness_report::Results;
+use harness_report::{Chart, Results};
 use minijinja::{Value, context};
 
 use super::chart::CHART;
 use super::citation::{bibtex, made_by};
-use super::figures::RaceFigure;
 use super::leaderboard::{Exchange, is_entry_claim};
 use super::tables::{TextTable, tables};
 use super::{EXPERIMENT, Leaderboard, REFERENCE_RUNS, has_checks};
@@ -19,7 +18,7 @@ pub(crate) fn view(
     results: &Results<'_>,
     board: &Leaderboard<'_>,
     chart: &BarChart,
-    figures: &[RaceFigure],
+    figures: &[Chart],
     command: &str,
 ) -> Value {
     let manifest = results.manifest;
@@ -77,7 +76,7 @@ fn picture(title: &str, stem: &str, caption: &str) -> Value {
 }
 
 /// Returns the template data of the figures whose file name contains `kind`.
-fn pictures(figures: &[RaceFigure], kind: &str) -> Value {
+fn pictures(figures: &[Chart], kind: &str) -> Value {
     figures
         .iter()
         .filter(|figure| figure.stem.contains(kind))

@@ -51,13 +51,7 @@ impl ReportKind for RaceReport {
 
     fn charts(&self, results: &Results<'_>) -> Vec<Chart> {
         let board = Leaderboard::new(results);
-        let figures = board.iter().flat_map(|board| figures(results, board));
-        let charts = figures.map(|figure| Chart {
-            stem: figure.stem,
-            rows: figure.rows,
-            plot: figure.plot,
-        });
-        charts.collect()
+        board.map_or_else(Vec::new, |board| figures(results, &board))
     }
 
     fn add_frames(&self, results: &Results<'_>, runs: &RunTable, frames: &mut Frames) {

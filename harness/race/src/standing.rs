@@ -98,17 +98,6 @@ impl StepTime {
             run_seconds: None,
         }
     }
-
-    /// Formats the time, as in `4.9 ms (recorded)`.
-    pub fn text(&self) -> String {
-        let (scale, unit) = match self.seconds {
-            ..1e-3 => (1e6, "µs"),
-            ..1.0 => (1e3, "ms"),
-            _ => (1.0, "s"),
-        };
-        let label = if self.is_recorded { " (recorded)" } else { "" };
-        format!("{} {unit}{label}", significant(scale * self.seconds, 2))
-    }
 }
 
 /// The time per step of each method, by its id.

@@ -1,4 +1,4 @@
-//! What a reader should know before trusting a leaderboard.
+//! A leaderboard's warnings and caveats.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -10,7 +10,7 @@ use harness_race::{
     Leaderboard, RaceReport, ScoreChange, ScoreChanges, Standing, settings, trials,
 };
 use harness_report::{
-    Context, ExportFormat, Files, Origin, Report, Results, RoCrate, export_as, numbers,
+    Context, Files, Format, Origin, Report, Results, RoCrate, export_as, numbers,
 };
 use harness_testkit::near;
 use harness_testkit::tempfile::tempdir;
@@ -348,8 +348,7 @@ fn latex_names_the_version_and_the_overrides() {
         ..RoCrate::default()
     };
     let (results, table) = (results(&manifest, runs(&manifest)), RunTable::default());
-    let files =
-        export_as(&results, &RaceReport, &table, ExportFormat::Latex, &about).expect("an export");
+    let files = export_as(&results, &RaceReport, &table, Format::Latex, &about).expect("an export");
     let version = harness_core::VERSION;
     let expected = format!("reproduce {version} and \\texttt{{-{{}}-set steps=23}}.");
     assert!(text(&files, "tables/leaderboard.tex").contains(&expected));

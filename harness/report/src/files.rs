@@ -252,6 +252,15 @@ fn folder_of(path: &Path) -> &Path {
     }
 }
 
+/// Reads a file, or returns `None` if it does not exist.
+pub(crate) fn read_if_present(path: &Path) -> Result<Option<Vec<u8>>, ReportError> {
+    match fs::read(path) {
+        Ok(bytes) => Ok(Some(bytes)),
+        Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(None),
+        Err(error) => Err(ReportError::io("read", path)(error)),
+    }
+}
+
 /// Like [`write_atomically`], for a caller that holds the lock.
 pub(crate) fn replace_file(path: &Path, bytes: &[u8]) -> Result<bool, ReportError> {
     if fs::read(path).is_ok_and(|present| present == bytes) {

@@ -11,7 +11,7 @@ use std::path::Path;
 use std::sync::Arc;
 
 use harness_core::claims::{self, Claim, Conclusion, Evidence, Finding, Measurement};
-use harness_core::manifest::Manifest;
+use harness_core::manifest::{ExperimentSpec, Figure, Manifest};
 use harness_core::paper::Check;
 use harness_core::run::RunTable;
 use harness_core::size::Size;
@@ -20,12 +20,11 @@ use harness_core::tuning::{CANDIDATES, CHOICES};
 use crate::collect::collect;
 use crate::files::{Files, Synced, file_names, sync};
 use crate::kind::ReportKind;
-use crate::page::{Origin, render};
 use crate::stability::{JudgedSeeds, OtherSeeds};
 use crate::tuning::Check as TuningCheck;
 use harness_formats::error::ReportError;
 use harness_formats::outcomes::CellRow;
-use harness_formats::summaries::{FigureRow, TableRows};
+use harness_formats::summaries::{FigureRow, TableRow, TableRows};
 use harness_formats::trials::{self, TRIAL, TRIALS};
 use harness_formats::{outcomes, summaries};
 
@@ -206,14 +205,6 @@ pub struct JudgedClaim {
     pub is_as_at_quick: bool,
 }
 
-impl JudgedClaim {
-    /// Returns whether the verdict changes under more than 1 of 20 other seeds.
-    pub fn is_fragile(&self) -> bool {
-        let seeds = self.under_other_seeds.as_ref();
-        seeds.is_some_and(OtherSeeds::is_fragile)
-    }
-}
-
 impl Deref for JudgedClaim {
     type Target = Finding;
 
@@ -328,11 +319,35 @@ impl<'a> Results<'a> {
 
     /// Returns the source files of the experiments that a claim reads.
     pub(crate) fn source_files_of(&self, claim: &Claim) -> BTreeSet<&String> {
-        let names = claim.tests.iter().map(|test| &test.experiment);
-        let specs = names.filter_map(|name| self.manifest.experiment(name));
+        let specs = self.manifest.experiments_of(claim);
         specs
             .filter_map(|spec| self.source_files.get(&spec.runs))
             .collect()
+    }
+
+    /// Returns the declared figures that the report has, with their experiments and rows.
+    pub(crate) fn figure_rows(
+        &self,
+    ) -> impl Iterator<Item = (&'a ExperimentSpec, &'a Figure, &[FigureRow])> {
+        self.manifest.experiments.iter().flat_map(move |spec| {
+            spec.figures.iter().filter_map(move |figure| {
+                let stem = file_stem(&spec.name, &figure.id);
+                Some((spec, figure, self.report.figures.get(&stem)?.as_slice()))
+            })
+        })
+    }
+
+    /// Returns the rows of all declared tables, each with the names of its experiment and table.
+    pub(crate) fn table_rows(&self) -> Vec<(&str, &str, &TableRow)> {
+        let mut rows = Vec::new();
+        for spec in &self.manifest.experiments {
+            for id in spec.tables.iter().map(|table| table.id.as_str()) {
+                if let Some(table) = self.report.tables.get(&file_stem(&spec.name, id)) {
+                    rows.extend(table.rows.iter().map(|row| (spec.name.as_str(), id, row)));
+                }
+            }
+        }
+        rows
     }
 
     /// Returns the paper's answer and the counts of its claims.
@@ -360,34 +375,5 @@ impl<'a> Results<'a> {
     /// Returns one sentence for each error in these results, under the rules of the size `strictness`.
     pub fn problems(&self, strictness: Size) -> Vec<String> {
         claims::problems(self.manifest, &self.claims, strictness)
-    }
-
-    /// Renders the pages, figures and JSON files, with paths relative to the report's folder. With `seeds`, the pages
-    /// also count the verdicts under other root seeds.
-    ///
-    /// # Errors
-    /// [`ReportError::Template`], which is a bug.
-    pub fn render(
-        &self,
-        kind: &dyn ReportKind,
-        origin: &Origin,
-        seeds: Option<&JudgedSeeds>,
-    ) -> Result<Files, ReportError> {
-        render(self, kind, origin, seeds)
-    }
-
-    /// Writes the whole report into its folder.
-    ///
-    /// # Errors
-    /// The file or folder that cannot be written.
-    pub fn write(
-        &self,
-        kind: &dyn ReportKind,
-        folder: &Path,
-        origin: &Origin,
-        seeds: Option<&JudgedSeeds>,
-    ) -> Result<Synced, ReportError> {
-        self.report
-            .write_with(folder, &self.render(kind, origin, seeds)?)
     }
 }

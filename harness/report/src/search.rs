@@ -24,7 +24,6 @@ pub const SEARCH_REPLACEMENTS: &[(&str, &str)] = &[
 
 /// A paper that matches a query.
 #[derive(Clone, Debug)]
-#[non_exhaustive]
 pub struct SearchHit<'a> {
     /// The paper.
     pub manifest: &'a Manifest,

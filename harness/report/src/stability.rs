@@ -2,7 +2,6 @@
 
 use std::borrow::Borrow;
 use std::collections::BTreeMap;
-use std::fs;
 use std::path::Path;
 
 use harness_core::axes::Axes;
@@ -12,6 +11,7 @@ use harness_core::size::Size;
 use harness_core::statistics::{Interval, binomial_interval};
 use minijinja::{Value, context};
 
+use crate::files::read_if_present;
 use crate::tally::{SeedsByPaper, Tally};
 use crate::templates;
 use harness_formats::axes_text::{decode, encode};
@@ -125,10 +125,8 @@ impl Stability {
     /// # Errors
     /// An unreadable or corrupt file, with the position of the error.
     pub fn read(path: &Path) -> Result<Option<Self>, ReportError> {
-        let bytes = match fs::read(path) {
-            Ok(bytes) => bytes,
-            Err(error) if error.kind() == std::io::ErrorKind::NotFound => return Ok(None),
-            Err(error) => return Err(ReportError::io("read", path)(error)),
+        let Some(bytes) = read_if_present(path)? else {
+            return Ok(None);
         };
 
         let mut stability = Self::default();
@@ -183,7 +181,7 @@ impl Stability {
                 .iter()
                 .filter(|row| row.kind.affects_verdict())
                 .collect();
-            for replicates in claim_rows.chunk_by(|a, b| is_same_part(a, b)) {
+            for replicates in claim_rows.chunk_by(|a, b| a.is_same_part(b)) {
                 lines.push((seed, replicates[0], encode_replicates(replicates)));
             }
         }
@@ -253,10 +251,6 @@ impl JudgedSeeds {
         }
         flips
     }
-}
-
-fn is_same_part(a: &Measurement, b: &Measurement) -> bool {
-    a.claim == b.claim && a.test == b.test && a.group == b.group && a.kind == b.kind
 }
 
 /// Encodes the replicates of one part as a field of the column `values`.
@@ -344,5 +338,5 @@ pub fn stability_page(
     });
 
     let page = context! { size => size.word(), papers => papers.collect::<Value>() };
-    templates::render(templates::environment()?, "stability.md", page)
+    templates::render("stability.md", page)
 }

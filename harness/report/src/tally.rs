@@ -22,7 +22,7 @@ pub struct Tally {
 impl Tally {
     /// Counts the verdicts of one claim; `None` if no seed tests it.
     pub fn of_claim(manifest: &Manifest, seeds: &JudgedSeeds, id: &str) -> Option<Self> {
-        let kind = manifest.claims.iter().find(|claim| claim.id == id)?.kind;
+        let kind = manifest.claim(id)?.kind;
         let verdicts: Vec<Verdict> = seeds.verdicts(id).collect();
         let is_tested = verdicts.iter().any(|verdict| *verdict != Verdict::Untested);
         is_tested.then_some(Self { kind, verdicts })

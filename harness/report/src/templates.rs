@@ -12,85 +12,45 @@ pub(crate) use harness_formats::escape::{
     code, escape_link_text, escape_literal, escape_markdown, escape_outside_code, xml,
 };
 
-const TEMPLATES: &[(&str, &str)] = &[
-    (
-        "summary.md",
-        concat!(
-            include_str!("../templates/paper-parts.md.j2"),
-            include_str!("../templates/summary.md.j2")
-        ),
-    ),
-    (
-        "sheet.md",
-        concat!(
-            include_str!("../templates/paper-parts.md.j2"),
-            include_str!("../templates/sheet.md.j2")
-        ),
-    ),
-    (
-        "draft.md",
-        concat!(
-            include_str!("../templates/paper-parts.md.j2"),
-            include_str!("../templates/draft.md.j2")
-        ),
-    ),
-    (
-        "limits.md",
-        concat!(
-            include_str!("../templates/row.md.j2"),
-            include_str!("../templates/limits.md.j2")
-        ),
-    ),
-    (
-        "core.md",
-        concat!(
-            include_str!("../templates/row.md.j2"),
-            include_str!("../templates/core.md.j2")
-        ),
-    ),
-    ("folders.md", include_str!("../templates/folders.md.j2")),
-    ("variant.md", include_str!("../templates/variant.md.j2")),
-    ("figure.svg", include_str!("../templates/figure.svg.j2")),
-    (
-        "paper.md",
-        concat!(
-            include_str!("../templates/paper-parts.md.j2"),
-            include_str!("../templates/held-out.md.j2"),
-            include_str!("../templates/paper.md.j2")
-        ),
-    ),
-    (
-        "deviations.md",
-        include_str!("../templates/deviations.md.j2"),
-    ),
-    ("claim.md", include_str!("../templates/claim.md.j2")),
-    (
-        "experiment.md",
-        include_str!("../templates/experiment.md.j2"),
-    ),
-    (
-        "index.md",
-        concat!(
-            include_str!("../templates/row.md.j2"),
-            include_str!("../templates/index.md.j2")
-        ),
-    ),
-    ("papers.md", include_str!("../templates/papers.md.j2")),
-    (
-        "every-claim.md",
-        include_str!("../templates/every-claim.md.j2"),
-    ),
-    ("claims.md", include_str!("../templates/claims.md.j2")),
-    (
-        "all-claims.md",
-        include_str!("../templates/all-claims.md.j2"),
-    ),
-    ("stability.md", include_str!("../templates/stability.md.j2")),
-    ("junit.xml", include_str!("../templates/junit.xml.j2")),
-];
+/// Returns a template's own text.
+fn source(name: &str) -> Option<&'static str> {
+    Some(match name {
+        "all-claims.md" => include_str!("../templates/all-claims.md.j2"),
+        "claim.md" => include_str!("../templates/claim.md.j2"),
+        "claims.md" => include_str!("../templates/claims.md.j2"),
+        "core.md" => include_str!("../templates/core.md.j2"),
+        "deviations.md" => include_str!("../templates/deviations.md.j2"),
+        "draft.md" => include_str!("../templates/draft.md.j2"),
+        "every-claim.md" => include_str!("../templates/every-claim.md.j2"),
+        "experiment.md" => include_str!("../templates/experiment.md.j2"),
+        "figure.svg" => include_str!("../templates/figure.svg.j2"),
+        "folders.md" => include_str!("../templates/folders.md.j2"),
+        "index.md" => include_str!("../templates/index.md.j2"),
+        "junit.xml" => include_str!("../templates/junit.xml.j2"),
+        "limits.md" => include_str!("../templates/limits.md.j2"),
+        "paper.md" => include_str!("../templates/paper.md.j2"),
+        "papers.md" => include_str!("../templates/papers.md.j2"),
+        "sheet.md" => include_str!("../templates/sheet.md.j2"),
+        "stability.md" => include_str!("../templates/stability.md.j2"),
+        "summary.md" => include_str!("../templates/summary.md.j2"),
+        "variant.md" => include_str!("../templates/variant.md.j2"),
+        _ => return None,
+    })
+}
+
+/// Returns the shared macros that precede a template's own text.
+fn macros(name: &str) -> &'static [&'static str] {
+    const PARTS: &str = include_str!("../templates/paper-parts.md.j2");
+    match name {
+        "paper.md" => &[PARTS, include_str!("../templates/held-out.md.j2")],
+        "draft.md" | "sheet.md" | "summary.md" => &[PARTS],
+        "core.md" | "index.md" | "limits.md" => &[include_str!("../templates/row.md.j2")],
+        _ => &[],
+    }
+}
 
 /// Returns all templates with their filters.
-pub(crate) fn environment() -> Result<&'static Environment<'static>, ReportError> {
+fn environment() -> Result<&'static Environment<'static>, ReportError> {
     static COMPILED: LazyLock<Result<Environment<'static>, minijinja::Error>> =
         LazyLock::new(compile);
     COMPILED.as_ref().map_err(error)
@@ -115,34 +75,22 @@ fn compile() -> Result<Environment<'static>, minijinja::Error> {
     environment.add_filter("quote", |text: String| quote(&text));
 
     // A template is compiled on first use, because one report needs only half of them.
-    environment.set_loader(|name| {
-        let template = TEMPLATES.iter().find(|(known, _)| *known == name);
-        Ok(template.map(|(_, source)| *source))
-    });
+    environment.set_loader(|name| Ok(source(name).map(|text| macros(name).concat() + text)));
     Ok(environment)
 }
 
 /// Fills a template. Pages spell the command of a clone as the manual does, although stored files name Cargo's alias.
-pub(crate) fn render(
-    environment: &Environment<'_>,
-    name: &str,
-    values: impl Into<Value>,
-) -> Result<String, ReportError> {
-    let template = environment.get_template(name).map_err(error)?;
-    fill(&template, values)
+pub(crate) fn render(name: &str, values: Value) -> Result<String, ReportError> {
+    fill(&environment()?.get_template(name).map_err(error)?, values)
 }
 
 /// Like [`render`], for the template of a page that another crate supplies.
-pub(crate) fn render_source(
-    environment: &Environment<'_>,
-    source: &str,
-    values: Value,
-) -> Result<String, ReportError> {
-    let template = environment.template_from_named_str("page.md", source);
+pub(crate) fn render_source(source: &str, values: Value) -> Result<String, ReportError> {
+    let template = environment()?.template_from_named_str("page.md", source);
     fill(&template.map_err(error)?, values)
 }
 
-fn fill(template: &Template<'_, '_>, values: impl Into<Value>) -> Result<String, ReportError> {
+fn fill(template: &Template<'_, '_>, values: Value) -> Result<String, ReportError> {
     let text = template.render(values).map_err(error)?;
     Ok(match template.name().rsplit_once('.') {
         Some((_, "md")) => text.replace("cargo reproduce", "just reproduce"),

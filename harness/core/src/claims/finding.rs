@@ -1,10 +1,11 @@
 //! Measurements and the results of judging them.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use super::reason::Reason;
 use super::row_kind::RowKind;
 use crate::axes::Axes;
+use crate::diagnostics::first_few;
 use crate::model::{Claim, Concern, Criterion, Estimand, Kind, Statistic, Test};
 use crate::size::Size;
 pub use crate::verdict::Verdict;
@@ -23,7 +24,7 @@ pub struct Measurement {
     pub test: String,
     /// The values of the test's `each` axes.
     pub group: Axes,
-    /// What is measured: the claim itself, a control, or a fact for the audit.
+    /// The subject of the measurement: the claim itself, a control, or a fact for the audit.
     pub kind: RowKind,
     /// The replicate.
     pub replicate: u32,
@@ -35,6 +36,12 @@ impl Measurement {
     /// Returns whether this row measures the claim itself.
     pub const fn is_claim(&self) -> bool {
         matches!(self.kind, RowKind::Claim)
+    }
+
+    /// Returns whether two rows differ at most in their replicate and value.
+    pub fn is_same_part(&self, other: &Self) -> bool {
+        (&self.claim, &self.test, &self.group, &self.kind)
+            == (&other.claim, &other.test, &other.group, &other.kind)
     }
 }
 
@@ -206,6 +213,15 @@ pub enum PartState {
 }
 
 impl Part {
+    /// Returns the range in which its estimate must lie: the criterion, or the required proportion.
+    pub const fn region(&self) -> Criterion {
+        match self.estimand {
+            Estimand::Share { at_least } => Criterion::at_least(at_least),
+            Estimand::ViolationsAtMost { p } => Criterion::at_most(p),
+            _ => self.criterion,
+        }
+    }
+
     /// Leaves the part undecided, whatever its interval says.
     pub(super) const fn withhold(&mut self) {
         self.state = PartState::Undecided;
@@ -228,16 +244,7 @@ impl PartState {
 impl Finding {
     /// Joins the first few different notes; empty if there are none.
     pub fn note(&self) -> String {
-        const SHOWN: usize = 3;
-
-        let mut seen = BTreeSet::new();
-        let mut notes = self.notes.clone();
-        notes.retain(|note| seen.insert(note.clone()));
-        if notes.len() > SHOWN + 1 {
-            let rest = notes.split_off(SHOWN).len();
-            notes.push(format!("and {rest} more"));
-        }
-        notes.join("; ")
+        first_few(self.notes.iter().cloned(), 3)
     }
 
     /// Joins the cause and the notes; empty if there is neither.
@@ -388,7 +395,7 @@ fn tightest<'a>(parts: impl Iterator<Item = &'a Part>, claim: &Claim) -> Option<
 }
 
 fn relative_margin(part: &Part, claim: &Claim) -> f64 {
-    let test = claim.tests.iter().find(|test| test.name == part.test);
+    let test = claim.test(&part.test);
     let scale = test.map_or(1.0, |test| scale(test, part));
     // A criterion of zero width has no relative margin.
     if scale > 0.0 {

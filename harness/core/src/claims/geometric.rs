@@ -6,7 +6,7 @@
 use super::finding::{Finding, Measured, Measurement};
 use super::judge::{index_of, judge_claim};
 use super::looks::Design;
-use crate::model::{Claim, Comparison, Estimand, Manifest, Statistic, Test};
+use crate::model::{Claim, Comparison, Estimand, Manifest, Test};
 use crate::size::Size;
 
 impl Manifest {
@@ -59,12 +59,6 @@ impl Manifest {
 }
 
 fn is_mean_of_ratios(test: &Test) -> bool {
-    let is_ratio = matches!(
-        test.statistic,
-        Statistic::Compare {
-            comparison: Comparison::Ratio,
-            ..
-        }
-    );
+    let is_ratio = test.statistic.comparison() == Some(Comparison::Ratio);
     is_ratio && test.estimand == Estimand::Mean && test.criterion.high > 0.0
 }

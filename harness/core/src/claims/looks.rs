@@ -29,7 +29,7 @@ impl Manifest {
         if finding.cause.is_empty() {
             return Some(part);
         }
-        self.target_of(claim.tests.iter().find(|test| test.name == part.test)?)?;
+        self.target_of(claim.test(&part.test)?)?;
         let limits = [part.criterion.low, part.criterion.high];
         let is_open = (part.estimate + part.low + part.high).is_finite()
             && matches!(part.estimand, Estimand::Mean | Estimand::Median)

@@ -88,19 +88,9 @@ impl Part {
         match self.estimand {
             Estimand::Mean => self.mean(numbers, levels),
             Estimand::Median => self.median(numbers, levels),
-            Estimand::Share { at_least } => {
-                let region = Criterion {
-                    low: at_least,
-                    ..Criterion::ALL
-                };
-                self.proportion(numbers, successes, &region, levels)
-            }
-            Estimand::ViolationsAtMost { p } => {
-                let region = Criterion {
-                    high: p,
-                    ..Criterion::ALL
-                };
-                self.proportion(numbers, numbers.len() - successes, &region, levels)
+            Estimand::Share { .. } => self.proportion(numbers, successes, levels),
+            Estimand::ViolationsAtMost { .. } => {
+                self.proportion(numbers, numbers.len() - successes, levels)
             }
             Estimand::Surely => self.all_replicates(numbers, true),
             Estimand::Deterministic => {
@@ -180,13 +170,8 @@ impl Part {
     }
 
     /// Evaluates the proportion of `successes`, which must lie in `region`.
-    fn proportion(
-        self,
-        numbers: &[Option<f64>],
-        successes: usize,
-        region: &Criterion,
-        levels: Levels,
-    ) -> Self {
+    fn proportion(self, numbers: &[Option<f64>], successes: usize, levels: Levels) -> Self {
+        let region = &self.region();
         let n = numbers.len();
         let inner = binomial_interval(successes, n, levels.meet);
         let outer = binomial_interval(successes, n, levels.miss);

@@ -27,9 +27,9 @@ pub enum Reason {
     EndsEarly,
     /// Something that the user can settle, such as a log with two readings.
     Unsettled {
-        /// What was found.
+        /// The observation.
         fact: String,
-        /// What to do about it.
+        /// The advice that resolves it.
         remedy: String,
     },
     /// A reason on which no rule depends.

@@ -488,26 +488,18 @@ fn combine_runs(
 
 /// Returns the maximum. Unlike `f64::max`, it propagates NaN.
 fn max_or_nan(values: &[f64]) -> f64 {
-    if values.iter().any(|value| value.is_nan()) {
-        return f64::NAN;
-    }
-    values
-        .iter()
-        .copied()
-        .max_by(f64::total_cmp)
-        .unwrap_or(f64::NAN)
+    numbers(values).max_by(f64::total_cmp).unwrap_or(f64::NAN)
 }
 
 /// Returns the minimum. Unlike `f64::min`, it propagates NaN.
 fn min_or_nan(values: &[f64]) -> f64 {
-    if values.iter().any(|value| value.is_nan()) {
-        return f64::NAN;
-    }
-    values
-        .iter()
-        .copied()
-        .min_by(f64::total_cmp)
-        .unwrap_or(f64::NAN)
+    numbers(values).min_by(f64::total_cmp).unwrap_or(f64::NAN)
+}
+
+/// Returns all values, or none if one is NaN.
+fn numbers(values: &[f64]) -> impl Iterator<Item = f64> {
+    let has_nan = values.iter().any(|value| value.is_nan());
+    values.iter().copied().filter(move |_| !has_nan)
 }
 
 fn custom(name: &str, runs: &[Labelled<'_>], checks: &[Check]) -> Result<f64, Measured> {

@@ -1,4 +1,4 @@
-//! What a row of `claims.csv` measures. Its column `ablation` holds these names, which cannot change.
+//! The kinds of rows in `claims.csv`. Its column `ablation` holds these names, which cannot change.
 
 use std::fmt;
 
@@ -10,7 +10,7 @@ const IN_COUNTER: &str = "audit: length in ";
 const COUNT: &str = "audit: runs that ";
 const READING: &str = "audit: reading ";
 
-/// What a [`Measurement`](super::Measurement) measures. All kinds from `Missing` on are facts for the audit.
+/// The subject of a [`Measurement`](super::Measurement). All kinds from `Missing` on are facts for the audit.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum RowKind {
     /// The claim's own statistic.
@@ -82,7 +82,7 @@ impl CostBound {
     }
 }
 
-/// What is known about a run's cost of reaching a target.
+/// The status of a run's cost of reaching a target.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum CostKind {
     /// The run diverged.

@@ -58,7 +58,7 @@ pub(super) const fn result_name(verdict: Verdict) -> &'static str {
     }
 }
 
-/// What one claim contributes to a statement, in increasing precedence.
+/// One claim's contribution to a statement, in increasing precedence.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum Support {
     /// Its cells are not part of this run.

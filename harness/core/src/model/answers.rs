@@ -5,11 +5,11 @@ use crate::axes::Axes;
 /// The answers to a reader's three questions: `answers`.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Answers {
-    /// Does it hold? The page prints the computed answer before this text.
+    /// Whether the paper holds. The page prints the computed answer before this text.
     pub holds: Answer,
-    /// What does it gain, or how large is the effect?
+    /// The gain, or the size of the effect.
     pub gain: Answer,
-    /// When should a reader use it? It has no sentences if the manifest omits it.
+    /// Advice on when to use the method. It has no sentences if the manifest omits it.
     pub usage: Answer,
 }
 

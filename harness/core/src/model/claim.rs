@@ -62,6 +62,16 @@ impl Claim {
         !self.revisions.is_empty()
     }
 
+    /// Returns the test with this name.
+    pub fn test(&self, name: &str) -> Option<&Test> {
+        self.tests.iter().find(|test| test.name == name)
+    }
+
+    /// Returns whether one of its tests reads an experiment.
+    pub fn reads(&self, experiment: &str) -> bool {
+        self.tests.iter().any(|test| test.experiment == experiment)
+    }
+
     /// Returns whether its statement is plain text with the user's names, rather than Markdown.
     pub const fn has_literal_statement(&self) -> bool {
         self.rules.is_literal
@@ -168,6 +178,16 @@ impl Criterion {
         open: false,
     };
 
+    /// Creates the closed range from `low` upwards.
+    pub const fn at_least(low: f64) -> Self {
+        Self { low, ..Self::ALL }
+    }
+
+    /// Creates the closed range up to `high`.
+    pub const fn at_most(high: f64) -> Self {
+        Self { high, ..Self::ALL }
+    }
+
     /// Returns whether a number lies in the interval. NaN never does, and an infinite limit excludes
     /// nothing.
     pub fn holds(&self, value: f64) -> bool {
@@ -208,6 +228,13 @@ pub enum Estimand {
     /// The statistic has no randomness: its one value is evaluated, and all replicates must agree to
     /// the bit.
     Deterministic,
+}
+
+impl Estimand {
+    /// Returns whether it is a proportion of replicates, and so not in the units of the statistic.
+    pub const fn is_proportion(self) -> bool {
+        matches!(self, Self::Share { .. } | Self::ViolationsAtMost { .. })
+    }
 }
 
 /// A substitution under which the claim must fail: an element of `controls`.

@@ -1,6 +1,6 @@
 //! Looks: the interim analyses of an experiment that runs until its claims are decided.
 
-use super::{ExperimentSpec, Manifest};
+use super::{Claim, ExperimentSpec, Manifest};
 use crate::size::Size;
 
 /// The looks (interim analyses) of one experiment. Each doubles the replicates.
@@ -45,6 +45,12 @@ impl Manifest {
     pub fn looks(&self, experiment: &str) -> u32 {
         let looks = self.experiment(experiment).and_then(|spec| spec.looks);
         looks.map_or(1, |looks| looks.declared)
+    }
+
+    /// Returns the largest number of looks among a claim's experiments.
+    pub fn looks_of(&self, claim: &Claim) -> u32 {
+        let looks = claim.tests.iter().map(|test| self.looks(&test.experiment));
+        looks.max().unwrap_or(1)
     }
 
     /// Declares `count` looks for every experiment that declares none. Returns whether there was one.

@@ -5,7 +5,7 @@ use super::{Block, Claim, Sentence, lineage};
 /// One of the few statements that decide a paper's answer: `[[statement]]`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Statement {
-    /// What the paper says.
+    /// The paper's assertion.
     pub says: String,
     /// Whether the title and abstract present it as the contribution.
     pub is_central: bool,
@@ -56,7 +56,7 @@ impl Statement {
     }
 }
 
-/// Who chose the problem and the hyperparameters. Only a failure in the authors' setting is evidence against a paper.
+/// The origin of the problem and the hyperparameters. Only a failure in the authors' setting is evidence against a paper.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Setting {
     /// The authors' own experiment or construction, in every test that decides the statement.
@@ -98,7 +98,7 @@ pub struct Explanation {
     pub limits: Vec<Sentence>,
     /// The paper's name in the README's table.
     pub short_title: String,
-    /// What we measured, in one short sentence with references, for lists of papers.
+    /// Our result, in one short sentence with references, for lists of papers.
     pub found: String,
     /// The finding beside the page's answer, with references.
     pub result: String,

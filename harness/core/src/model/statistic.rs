@@ -92,13 +92,10 @@ impl Statistic {
     /// Returns the metric that is evaluated; `None` for a custom statistic.
     pub fn metric(&self) -> Option<&str> {
         match self {
-            Self::Value(reading)
-            | Self::SlopeOverAxis { reading, .. }
-            | Self::Compare { reading, .. } => Some(&reading.metric),
             Self::Slope { metric, .. }
             | Self::Bound { metric, .. }
             | Self::Trend { metric, .. } => Some(metric),
-            Self::Custom { .. } => None,
+            _ => Some(&self.reading()?.metric),
         }
     }
 
@@ -108,6 +105,14 @@ impl Statistic {
             Self::Value(reading)
             | Self::SlopeOverAxis { reading, .. }
             | Self::Compare { reading, .. } => Some(reading),
+            _ => None,
+        }
+    }
+
+    /// Returns how it compares two sides, if it does.
+    pub const fn comparison(&self) -> Option<Comparison> {
+        match self {
+            Self::Compare { comparison, .. } => Some(*comparison),
             _ => None,
         }
     }

@@ -30,7 +30,7 @@ impl Domain {
     }
 }
 
-/// What an experiment declares for tuning, whether or not it has `tune`.
+/// An experiment's declarations for tuning, whether or not it has `tune`.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct TuningDefaults {
     /// The metric of `tune-on`, or else the only one.

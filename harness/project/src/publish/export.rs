@@ -10,9 +10,7 @@ use chrono::{DateTime, Utc};
 use harness_core::manifest::split_files;
 use harness_core::tuning::is_pilot;
 use harness_core::{Cell, RunTable, Size};
-use harness_report::{
-    Context, ExportFormat, Files, Format, Origin, Results, RoCrate, export_as, write_export,
-};
+use harness_report::{Context, Files, Format, Origin, Results, RoCrate, export_as, write_export};
 use harness_scheduler::Work;
 
 use crate::error::usage_error;
@@ -41,18 +39,18 @@ pub struct ExportRequest {
     /// A new or empty folder.
     pub folder: PathBuf,
     /// The file format.
-    pub format: ExportFormat,
+    pub format: Format,
     /// The problem size.
     pub size: Size,
 }
 
 impl ExportRequest {
     /// Creates a request at size quick.
-    pub fn new(paper: &str, format: impl Into<ExportFormat>, folder: impl Into<PathBuf>) -> Self {
+    pub fn new(paper: &str, format: Format, folder: impl Into<PathBuf>) -> Self {
         Self {
             paper: paper.to_owned(),
             folder: folder.into(),
-            format: format.into(),
+            format,
             size: Size::Quick,
         }
     }
@@ -133,7 +131,7 @@ fn export_paper(project: &Project, request: &ExportRequest) -> Result<Exported> 
     )?;
     let kind = report_kind(&paper.manifest);
     let mut files = export_as(&results, kind, &table, *format, &metadata)?;
-    if let (true, ExportFormat::Data(format)) = (has_frames, format) {
+    if has_frames {
         files.extend(results.frame_files(*format)?);
     }
     write(&request.folder, &files, exported_cells(&table))
@@ -148,7 +146,7 @@ fn export_committed(
 ) -> Result<Option<Exported>> {
     let slug = paper.slug();
     let size = request.size;
-    let needs_runs = [Format::Json, Format::RoCrate].map(ExportFormat::from);
+    let needs_runs = [Format::Json, Format::RoCrate];
     if needs_runs.contains(&request.format) || !committed_folder(project, size, slug).is_dir() {
         return Ok(None);
     }
@@ -171,9 +169,7 @@ fn export_committed(
         "exporting the committed report; the values of single runs need `{command}`"
     ));
     let files = match request.format {
-        ExportFormat::Data(format @ (Format::Parquet | Format::Csv)) => {
-            results.frame_files(format)?
-        }
+        format @ (Format::Parquet | Format::Csv) => results.frame_files(format)?,
         format => {
             let about = RoCrate {
                 command,
@@ -208,7 +204,7 @@ fn export_variant(
     let Selected {
         paper, manifest, ..
     } = &selected;
-    if request.format == Format::RoCrate.into() && manifest.race().is_none() {
+    if request.format == Format::RoCrate && manifest.race().is_none() {
         return usage_error(format!(
             "`{target}` is a variant, and ro-crate is only for a paper's own run or a race; allowed: parquet, csv, json, junit, latex"
         ));
@@ -218,7 +214,7 @@ fn export_variant(
         is_changed_grid: selected.is_changed,
         ..Context::default()
     };
-    let needs_claims = [ExportFormat::Latex, Format::Junit.into()].contains(&request.format);
+    let needs_claims = [Format::Latex, Format::Junit].contains(&request.format);
     let results = match definition {
         Definition::Current => measure(paper, manifest, run.size, &table, &context),
         Definition::Lost(_) if needs_claims => {
@@ -259,7 +255,7 @@ fn metadata(
     manifest: &str,
 ) -> Result<RoCrate> {
     let mut metadata = RoCrate::default();
-    if request.format == Format::RoCrate.into() {
+    if request.format == Format::RoCrate {
         metadata.date = match commit_date(&project.root) {
             date if date.is_empty() => today(),
             date => date,

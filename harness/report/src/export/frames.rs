@@ -2,28 +2,16 @@
 
 use std::collections::BTreeMap;
 
-use harness_core::axes::Axes;
-
 use harness_formats::error::ReportError;
-use harness_formats::frame::with_real_axes;
+use harness_formats::frame::{FrameBuilder, with_real_axes};
 use harness_formats::summaries::Summary;
-use harness_formats::tidy::axis_columns;
-use harness_formats::{column, csv, parquet, table};
-use polars::prelude::{Column, DataFrame};
+use harness_formats::{csv, parquet};
+use polars::prelude::DataFrame;
 
 use super::{Format, claim_tables};
 use crate::files::Files;
 use crate::frames::row_axes;
-use crate::results::{Results, file_stem};
-
-/// One point of a figure, or one entry of a table.
-struct Point<'a> {
-    experiment: &'a str,
-    id: &'a str,
-    axes: Axes,
-    metric: &'a str,
-    y: Summary,
-}
+use crate::results::Results;
 
 impl Results<'_> {
     /// Returns the frames `claims`, `parts`, `figures` and `tables`.
@@ -38,49 +26,29 @@ impl Results<'_> {
     /// Returns one row per point of each figure, with its series and panel decoded into axes.
     fn figures_frame(&self) -> DataFrame {
         let mut points = Vec::new();
-        let mut positions = Vec::new();
-        for spec in &self.manifest.experiments {
-            let experiment = spec.name.as_str();
-            for figure in &spec.figures {
-                let rows = self.report.figures.get(&file_stem(experiment, &figure.id));
-                for row in rows.into_iter().flatten() {
-                    points.push(Point {
-                        experiment,
-                        id: &figure.id,
-                        axes: row_axes(row, figure.panels.as_deref()),
-                        metric: &row.metric,
-                        y: row.y,
-                    });
-                    positions.push((row.kind.name(), row.x));
-                }
-            }
+        for (spec, figure, rows) in self.figure_rows() {
+            let axes = |row| row_axes(row, figure.panels.as_deref());
+            points.extend(rows.iter().map(|row| (spec, figure, axes(row), row)));
         }
 
-        let positions = vec![
-            column("kind", positions.iter().map(|(kind, _)| *kind)),
-            column("x", positions.iter().map(|(_, x)| *x)),
-        ];
-        frame("figure", &points, positions)
+        let frame = FrameBuilder::new(&points)
+            .column("experiment", |(spec, ..)| spec.name.as_str())
+            .column("figure", |(_, figure, ..)| figure.id.as_str())
+            .axes(|(.., axes, _)| axes)
+            .column("metric", |(.., row)| row.metric.as_str())
+            .column("kind", |(.., row)| row.kind.name())
+            .column("x", |(.., row)| row.x);
+        finish_with_summary(frame, |(.., row)| row.y)
     }
 
     fn tables_frame(&self) -> DataFrame {
-        let mut points = Vec::new();
-        for spec in &self.manifest.experiments {
-            let experiment = spec.name.as_str();
-            for id in spec.tables.iter().map(|table| &table.id) {
-                let table = self.report.tables.get(&file_stem(experiment, id));
-                for row in table.into_iter().flat_map(|table| &table.rows) {
-                    points.push(Point {
-                        experiment,
-                        id,
-                        axes: row.axes.clone(),
-                        metric: &row.metric,
-                        y: row.y,
-                    });
-                }
-            }
-        }
-        frame("table", &points, Vec::new())
+        let rows = self.table_rows();
+        let frame = FrameBuilder::new(&rows)
+            .column("experiment", |(experiment, ..)| *experiment)
+            .column("table", |(_, id, _)| *id)
+            .axes(|(.., row)| &row.axes)
+            .column("metric", |(.., row)| row.metric.as_str());
+        finish_with_summary(frame, |(.., row)| row.y)
     }
 
     /// Encodes [`Self::frames`] as CSV or Parquet files; none for another format.
@@ -98,24 +66,11 @@ impl Results<'_> {
     }
 }
 
-/// Builds a frame with a column for each axis. The column `id` names the figure or table.
-fn frame(id: &str, points: &[Point<'_>], positions: Vec<Column>) -> DataFrame {
-    let mut columns = vec![
-        column("experiment", points.iter().map(|point| point.experiment)),
-        column(id, points.iter().map(|point| point.id)),
-        column("metric", points.iter().map(|point| point.metric)),
-    ];
-    columns.extend(positions);
-    columns.extend([
-        column("median", points.iter().map(|point| point.y.median)),
-        column("low", points.iter().map(|point| point.y.low)),
-        column("high", points.iter().map(|point| point.y.high)),
-        column("replicates", points.iter().map(|point| point.y.n as u64)),
-    ]);
-
-    // The axes go before `metric`, but their names depend on all other columns.
-    let is_taken = |name: &str| columns.iter().any(|column| column.name().as_str() == name);
-    let axes = axis_columns(&points.iter().map(|point| &point.axes), is_taken);
-    columns.splice(2..2, axes);
-    table(columns)
+fn finish_with_summary<Row>(frame: FrameBuilder<'_, Row>, y: fn(&Row) -> Summary) -> DataFrame {
+    frame
+        .column("median", |row| y(row).median)
+        .column("low", |row| y(row).low)
+        .column("high", |row| y(row).high)
+        .column("replicates", |row| y(row).n as u64)
+        .finish()
 }

@@ -29,7 +29,7 @@ use crate::templates;
 use harness_formats::error::ReportError;
 use harness_formats::{claims, csv, json, parquet, runs};
 
-/// A format for other programs.
+/// A format that [`export_as`] writes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Format {
     /// Cells and values as two Parquet files.
@@ -42,15 +42,18 @@ pub enum Format {
     Junit,
     /// A Research Object Crate: all of these with the report, described for archives.
     RoCrate,
+    /// booktabs tables and pgfplots figures.
+    Latex,
 }
 
 impl Format {
-    const ALL: [(&'static str, Self); 5] = [
+    const ALL: [(&'static str, Self); 6] = [
         ("parquet", Self::Parquet),
         ("csv", Self::Csv),
         ("json", Self::Json),
         ("junit", Self::Junit),
         ("ro-crate", Self::RoCrate),
+        ("latex", Self::Latex),
     ];
 }
 
@@ -69,34 +72,6 @@ impl FromStr for Format {
     }
 }
 
-/// A format that [`export_as`] writes: every [`Format`], and LaTeX.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
-pub enum ExportFormat {
-    /// A format for other programs.
-    Data(Format),
-    /// booktabs tables and pgfplots figures.
-    Latex,
-}
-
-impl From<Format> for ExportFormat {
-    fn from(format: Format) -> Self {
-        Self::Data(format)
-    }
-}
-
-impl FromStr for ExportFormat {
-    type Err = String;
-
-    fn from_str(word: &str) -> Result<Self, String> {
-        if word == "latex" {
-            return Ok(Self::Latex);
-        }
-        let format = word.parse().map(Self::Data);
-        format.map_err(|allowed| format!("{allowed}, latex"))
-    }
-}
-
 /// Returns the files of a run in any format. An RO-Crate uses all of `about`, and other formats at most its command.
 ///
 /// # Errors
@@ -105,27 +80,15 @@ pub fn export_as(
     results: &Results<'_>,
     kind: &dyn ReportKind,
     table: &RunTable,
-    format: ExportFormat,
-    about: &RoCrate,
-) -> Result<Files, ReportError> {
-    match format {
-        ExportFormat::Data(format) => data_files(results, kind, table, format, about),
-        ExportFormat::Latex => {
-            let mut files = kind.latex(results, &about.command).files();
-            files.extend(kind.export_notes(&about.command));
-            Ok(files)
-        }
-    }
-}
-
-/// Returns the files of a run in a format for other programs.
-fn data_files(
-    results: &Results<'_>,
-    kind: &dyn ReportKind,
-    table: &RunTable,
     format: Format,
     about: &RoCrate,
 ) -> Result<Files, ReportError> {
+    if format == Format::Latex {
+        let mut files = kind.latex(results, &about.command).files();
+        files.extend(kind.export_notes(&about.command));
+        return Ok(files);
+    }
+
     let mut files = Files::new();
     let grids = grids(results.manifest, results.size, table);
     let table = &*table.without_pilots();
@@ -164,13 +127,10 @@ fn data_files(
 
 /// Returns the measurements of the claims, and their evaluated parts.
 fn claim_tables(results: &Results<'_>) -> [(&'static str, DataFrame); 2] {
-    let findings: Vec<_> = results.claims.iter().map(|claim| &claim.finding).collect();
+    let findings = results.claims.iter().map(|claim| &claim.finding);
     [
         ("claims", claims::frame(&results.report.measurements)),
-        (
-            "parts",
-            claims::warned_parts(&findings, &results.warnings()),
-        ),
+        ("parts", claims::parts(findings, &results.warnings())),
     ]
 }
 
@@ -232,11 +192,8 @@ fn junit(results: &Results<'_>) -> Result<String, ReportError> {
     let manifest = results.manifest;
     let warnings = results.warnings();
     let count = |wanted: &[Verdict]| {
-        results
-            .claims
-            .iter()
-            .filter(|finding| wanted.contains(&finding.verdict))
-            .count()
+        let claims = results.claims.iter();
+        claims.filter(|it| wanted.contains(&it.verdict)).count()
     };
     let claims = results.judged().map(|(claim, finding)| {
         let name = format!("{}: {}", claim.id, claim.says);
@@ -256,7 +213,7 @@ fn junit(results: &Results<'_>) -> Result<String, ReportError> {
         failures => count(&[Verdict::NotReproduced]),
         skipped => count(&[Verdict::Inconclusive, Verdict::Untested]),
     };
-    templates::render(templates::environment()?, "junit.xml", suite)
+    templates::render("junit.xml", suite)
 }
 
 /// Writes the cells and their values into a folder as Parquet, and marks the cells of controls, the pilots and the

@@ -22,7 +22,7 @@ pub(super) fn log_axes(figure: &Figure, rows: &[FigureRow]) -> (bool, bool) {
         .iter()
         .any(|row| row.x < 0.0 || (is_grid || is_short) && row.x <= 0.0);
     let hides_y = rows
-        .chunk_by(|a, b| a.panel == b.panel && a.series == b.series)
+        .chunk_by(|a, b| a.is_same_curve(b))
         .any(is_hidden_by_log_axis);
 
     let [declares_x, declares_y] = figure.has_declared_scales;

@@ -3,7 +3,7 @@
 
 use std::cmp::Ordering;
 
-use harness_core::claims::{Claim, Estimand, Finding, Kind, Part, PartState, Verdict, scale};
+use harness_core::claims::{Claim, Criterion, Finding, Kind, Part, PartState, Verdict, scale};
 
 use super::scene::{LINE_HEIGHT, Rectangle, Scene, Text, WIDTH, line, shortened, text_width};
 use super::style::{cross, diamond, disc, square};
@@ -109,23 +109,14 @@ pub(super) struct CriterionRuler {
 impl CriterionRuler {
     /// Creates the ruler for a part of this claim.
     pub(crate) fn new(claim: &Claim, part: &Part) -> Self {
-        let test = claim.tests.iter().find(|test| test.name == part.test);
-        let (low, high) = match part.estimand {
-            Estimand::Share { at_least } => (at_least, f64::INFINITY),
-            Estimand::ViolationsAtMost { p } => (f64::NEG_INFINITY, p),
-            _ => (part.criterion.low, part.criterion.high),
-        };
+        let test = claim.test(&part.test);
+        let Criterion { low, high, .. } = part.region();
         let unit = test.map_or(1.0, |test| scale(test, part));
         Self {
             low,
             high,
             unit: if unit > 0.0 { unit } else { 1.0 },
         }
-    }
-
-    /// Returns the region in which a number meets the criterion.
-    pub(crate) const fn region(&self) -> (f64, f64) {
-        (self.low, self.high)
     }
 
     /// Returns the signed distance from a number to the nearest limit.

@@ -6,7 +6,7 @@ use harness_formats::error::ReportError;
 use harness_formats::summaries::Summary;
 
 use super::{Curve, Panel, Plot, Series, WIDE, WIDTH, svg};
-use crate::{Numbers, templates};
+use crate::Numbers;
 
 /// The index of a revision, and a ratio there with the ends of its confidence interval.
 type Point = (usize, [f64; 3]);
@@ -62,10 +62,9 @@ pub fn history_chart(
         ..Plot::default()
     };
 
-    let templates = templates::environment()?;
-    let wide = svg(templates, &plot, WIDE)?;
+    let wide = svg(&plot, WIDE)?;
     let numbers = Numbers::new(&plot, to_csv(revisions, lines), wide)?;
-    Ok((svg(templates, &plot, WIDTH)?, numbers))
+    Ok((svg(&plot, WIDTH)?, numbers))
 }
 
 fn to_csv(revisions: &[String], lines: &[(String, Vec<Point>)]) -> Vec<u8> {
@@ -78,5 +77,5 @@ fn to_csv(revisions: &[String], lines: &[(String, Vec<Point>)]) -> Vec<u8> {
             rows.push(row);
         }
     }
-    csv::write_texts(rows.into_iter())
+    csv::write_texts(rows)
 }

@@ -24,8 +24,6 @@ mod style;
 mod sweep;
 mod values;
 
-use minijinja::Environment;
-
 use harness_formats::error::ReportError;
 
 pub(crate) use arrange::{axes_label, label_in};
@@ -59,17 +57,13 @@ pub(crate) fn is_drawing(bytes: &[u8]) -> bool {
 }
 
 /// Renders a plot at this width. If the file would be too large, its curves are thinned, and it says so.
-pub(crate) fn svg(
-    templates: &Environment<'_>,
-    plot: &Plot,
-    width: f64,
-) -> Result<String, ReportError> {
+pub(crate) fn svg(plot: &Plot, width: f64) -> Result<String, ReportError> {
     let layout = layout::Layout::new(plot, width);
 
     // The width in pixels within which only extreme points are kept, raised until the file is small enough.
     let mut distance = 0.0;
     loop {
-        let svg = draw::scene(plot, &layout, distance).svg(templates)?;
+        let svg = draw::scene(plot, &layout, distance).svg()?;
         if svg.len() < LARGEST_SVG || distance > 100.0 {
             return Ok(svg);
         }

@@ -2,7 +2,7 @@
 
 use std::fmt::{Display, Write as _};
 
-use minijinja::{Environment, context};
+use minijinja::context;
 
 use crate::templates::{self, xml};
 use harness_formats::error::ReportError;
@@ -175,7 +175,7 @@ impl Scene {
     }
 
     /// Renders the drawing as a stand-alone SVG file.
-    pub(crate) fn svg(&self, templates: &Environment<'_>) -> Result<String, ReportError> {
+    pub(crate) fn svg(&self) -> Result<String, ReportError> {
         let values = context! {
             width => self.width.to_string(),
             height => self.height.to_string(),
@@ -183,7 +183,7 @@ impl Scene {
             description => &self.description,
             marks => &self.marks,
         };
-        templates::render(templates, "figure.svg", values)
+        templates::render("figure.svg", values)
     }
 }
 

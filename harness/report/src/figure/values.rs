@@ -3,7 +3,7 @@
 use harness_core::claims::{Claim, Finding, Part, PartState};
 use harness_core::manifest::Manifest;
 
-use super::forest::{CriterionRuler, state_marker, worst_parts};
+use super::forest::{state_marker, worst_parts};
 use super::range::{Range, extent, padded};
 use super::scale::{Scale, coordinate};
 use super::scene::{LINE_HEIGHT, Rectangle, Scene, Text, WIDE, line, widest, wrapped};
@@ -105,8 +105,7 @@ pub(crate) fn values(
     let column = widest(tests.iter().flatten().map(|row| &row.name)).min(max_width);
     let mut top = 4.0;
     for parts in &tests {
-        let region = CriterionRuler::new(claim, parts[0].part).region();
-        top = draw_test(&mut scene, parts, region, top, column);
+        top = draw_test(&mut scene, parts, top, column);
     }
     scene.height = top;
 
@@ -129,14 +128,9 @@ pub(crate) fn values(
 }
 
 /// Draws one test with a label column of this width, and returns the vertical position below it.
-fn draw_test(
-    scene: &mut Scene,
-    parts: &[NamedPart<'_>],
-    region: (f64, f64),
-    top: f64,
-    column: f64,
-) -> f64 {
+fn draw_test(scene: &mut Scene, parts: &[NamedPart<'_>], top: f64, column: f64) -> f64 {
     let first = parts[0].part;
+    let region = (first.region().low, first.region().high);
     let criterion = format!("criterion: {}", text::criterion(first));
     let mut y = top;
     for (words, bold) in [(&first.test, true), (&criterion, false)] {

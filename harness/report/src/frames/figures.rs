@@ -7,7 +7,7 @@ use harness_formats::frame::{DECILES, FrameBuilder, RANGE};
 use harness_formats::summaries::{Band, FigureRow};
 use polars::prelude::DataFrame;
 
-use crate::results::{Results, file_stem};
+use crate::results::Results;
 
 /// One point of a figure.
 #[derive(Debug)]
@@ -41,9 +41,18 @@ pub fn row_axes(row: &FigureRow, panels: Option<&str>) -> Axes {
 
 /// Returns the frame of the given points, followed by those of the declared figures.
 pub fn figures_frame<'a>(results: &'a Results<'_>, mut points: Vec<FigurePoint<'a>>) -> DataFrame {
-    for spec in &results.manifest.experiments {
-        for figure in &spec.figures {
-            add_points(results, spec, figure, &mut points);
+    for (spec, figure, rows) in results.figure_rows() {
+        for curve in rows.chunk_by(FigureRow::is_same_curve) {
+            let axes = row_axes(&curve[0], figure.panels.as_deref());
+            let source = source(results, spec, figure, &axes);
+            let band = Band::for_replicates(*source.replicates.at(results.size));
+            points.extend(curve.iter().map(|row| FigurePoint {
+                experiment: &spec.name,
+                figure: &figure.id,
+                axes: axes.clone(),
+                band,
+                row,
+            }));
         }
     }
 
@@ -59,31 +68,6 @@ pub fn figures_frame<'a>(results: &'a Results<'_>, mut points: Vec<FigurePoint<'
         .ends(DECILES, |point| point.ends(Band::Deciles))
         .count("replicates", |point| point.row.y.n)
         .finish()
-}
-
-fn add_points<'a>(
-    results: &'a Results<'_>,
-    spec: &'a ExperimentSpec,
-    figure: &'a Figure,
-    points: &mut Vec<FigurePoint<'a>>,
-) {
-    let stem = file_stem(&spec.name, &figure.id);
-    let Some(rows) = results.report.figures.get(&stem) else {
-        return;
-    };
-
-    for curve in rows.chunk_by(|a, b| a.series == b.series && a.panel == b.panel) {
-        let axes = row_axes(&curve[0], figure.panels.as_deref());
-        let source = source(results, spec, figure, &axes);
-        let band = Band::for_replicates(*source.replicates.at(results.size));
-        points.extend(curve.iter().map(|row| FigurePoint {
-            experiment: &spec.name,
-            figure: &figure.id,
-            axes: axes.clone(),
-            band,
-            row,
-        }));
-    }
 }
 
 /// Returns the experiment whose runs a curve shows. Its replicates decide the band.

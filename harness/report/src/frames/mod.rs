@@ -18,7 +18,7 @@ use polars::prelude::DataFrame;
 pub use self::figures::{FigurePoint, figures_frame, row_axes};
 use crate::files::write_atomically;
 use crate::kind::ReportKind;
-use crate::results::{Results, file_stem};
+use crate::results::Results;
 use crate::{own_data, sweep, tuning};
 
 /// The frames of a run, by name.
@@ -85,16 +85,7 @@ impl Results<'_> {
 
     /// Returns one row per entry of the tables that the manifest declares.
     fn declared_tables(&self) -> DataFrame {
-        let mut rows = Vec::new();
-        for spec in &self.manifest.experiments {
-            for id in spec.tables.iter().map(|table| table.id.as_str()) {
-                if let Some(table) = self.report.tables.get(&file_stem(&spec.name, id)) {
-                    rows.extend(table.rows.iter().map(|row| (spec.name.as_str(), id, row)));
-                }
-            }
-        }
-
-        FrameBuilder::new(&rows)
+        FrameBuilder::new(&self.table_rows())
             .text("experiment", |(experiment, ..)| *experiment)
             .text("table", |(_, id, _)| *id)
             .axes(|(.., row)| &row.axes)

@@ -83,14 +83,7 @@ fn keep_decisions(
         }
     }
 
-    let has = |state| later.parts.iter().any(|part| part.state == state);
-    later.verdict = if has(PartState::Missed) {
-        Verdict::NotReproduced
-    } else if has(PartState::Undecided) {
-        Verdict::Inconclusive
-    } else {
-        Verdict::Reproduced
-    };
+    later.verdict = claims::verdict_of(&later.parts);
     later
 }
 

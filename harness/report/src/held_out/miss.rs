@@ -2,7 +2,7 @@
 
 use harness_core::claims::Kind;
 use harness_core::manifest::{
-    Claim, Comparison, Estimand, HeldOutChange, HeldOutRun, HeldOutTest, Manifest, Statistic, Test,
+    Claim, Comparison, HeldOutChange, HeldOutRun, HeldOutTest, Manifest, Test,
 };
 
 use super::part::{declaration, measured_and_criterion};
@@ -67,22 +67,15 @@ impl Gap {
     /// Returns `None` unless the estimate is finite, and in the units of the criterion.
     fn new(test: &Test, missed: &HeldOutTest) -> Option<Self> {
         let estimate = missed.estimate[0];
-        let is_proportion = matches!(
-            test.estimand,
-            Estimand::Share { .. } | Estimand::ViolationsAtMost { .. }
-        );
         let criterion = test.criterion;
-        if is_proportion || !estimate.is_finite() || criterion.holds(estimate) {
+        if test.estimand.is_proportion() || !estimate.is_finite() || criterion.holds(estimate) {
             return None;
         }
 
-        let no_effect = match &test.statistic {
-            Statistic::Compare { comparison, .. } => Some(match comparison {
-                Comparison::Ratio => 1.0,
-                Comparison::Difference => 0.0,
-            }),
-            _ => None,
-        };
+        let no_effect = test.statistic.comparison().map(|it| match it {
+            Comparison::Ratio => 1.0,
+            Comparison::Difference => 0.0,
+        });
         Some(Self {
             estimate,
             limit: estimate.max(criterion.low).min(criterion.high),

@@ -11,9 +11,8 @@ pub(super) fn declaration<'m>(
     manifest: &'m Manifest,
     test: &HeldOutTest,
 ) -> Option<(&'m Claim, &'m Test)> {
-    let name = &test.name;
-    let claim = manifest.claims.iter().find(|it| it.id == name.claim)?;
-    Some((claim, claim.tests.iter().find(|it| it.name == name.test)?))
+    let claim = manifest.claim(&test.name.claim)?;
+    Some((claim, claim.test(&test.name.test)?))
 }
 
 /// Joins a test's recorded numbers with the estimand and the criterion that judged them.

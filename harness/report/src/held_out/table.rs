@@ -7,7 +7,6 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
-use std::io::ErrorKind;
 use std::path::Path;
 
 use harness_core::claims::{Finding, Measured, Measurement, Part, PartState, Reason, Verdict};
@@ -18,7 +17,7 @@ use harness_formats::error::ReportError;
 
 use super::looks::Judged;
 use super::result_name;
-use crate::files::{lock, replace_file};
+use crate::files::{lock, read_if_present, replace_file};
 use crate::page::text;
 use crate::stability::{decode_measured, encode_replicates};
 
@@ -63,7 +62,7 @@ const RESULTS: [Verdict; 4] = [
     Verdict::Untested,
 ];
 
-/// What all rows of a run have in common.
+/// The fields that all rows of a run share.
 #[derive(Clone, Debug)]
 pub struct RunLabels {
     /// The problem's name.
@@ -115,7 +114,7 @@ impl Judged {
         let reason = format!("{} {note}", reason(finding, part, &replicates));
 
         let manifest = &self.manifest;
-        let measured = match manifest.claims.iter().find(|it| it.id == finding.claim) {
+        let measured = match manifest.claim(&finding.claim) {
             Some(claim) => text::measured_or_bound(manifest, claim, part, str::to_owned),
             None => text::measured(part),
         };
@@ -180,14 +179,6 @@ fn parse_reason(text: &str) -> (&str, Option<LostReplicates>) {
     parse().unwrap_or((text, None))
 }
 
-fn read_bytes(path: &Path) -> Result<Option<Vec<u8>>, ReportError> {
-    match fs::read(path) {
-        Ok(bytes) => Ok(Some(bytes)),
-        Err(error) if error.kind() == ErrorKind::NotFound => Ok(None),
-        Err(error) => Err(ReportError::io("read", path)(error)),
-    }
-}
-
 /// Parses a table. The header is repeated if the tables of two branches were joined.
 fn table_rows<'a>(path: &'a Path, bytes: &[u8]) -> Result<Vec<Row<'a>>, ReportError> {
     let mut rows = rows(path, bytes, &COLUMNS)?;
@@ -218,8 +209,8 @@ pub fn append_look(
     // Another process may finish another problem of the same paper.
     let _lock = lock(folder)?;
 
-    let header = || write_texts([COLUMNS.map(str::to_owned).to_vec()].into_iter());
-    let mut bytes = read_bytes(path)?.unwrap_or_else(header);
+    let header = || write_texts([COLUMNS]);
+    let mut bytes = read_if_present(path)?.unwrap_or_else(header);
     let mut earlier = 0;
     for row in table_rows(path, &bytes)? {
         if row.text("problem")? == problem.as_str() {
@@ -260,7 +251,7 @@ pub fn append_look(
 /// # Errors
 /// An unreadable or damaged file, with the position of the error.
 pub fn read_runs(path: &Path) -> Result<Vec<HeldOutRun>, ReportError> {
-    let Some(bytes) = read_bytes(path)? else {
+    let Some(bytes) = read_if_present(path)? else {
         return Ok(Vec::new());
     };
     let rows = table_rows(path, &bytes)?;

@@ -1,6 +1,7 @@
 //! The phrases that summarise one paper, on the site's cards and in the lists of papers.
 
 use harness_core::claims::{Conclusion, Holds, Kind};
+use harness_core::diagnostics::nonzero_counts;
 use harness_core::manifest::Manifest;
 
 use super::IndexEntry;
@@ -15,8 +16,6 @@ pub struct Card {
     pub slug: String,
     /// Its title, in Markdown.
     pub title: String,
-    /// The answer to "Does it hold?", such as `Partly`.
-    pub holds: &'static str,
     /// Its result in one sentence, in Markdown.
     pub says: String,
     /// The count of statements, or else of main claims, such as `5 of 6 (2 revised)`; empty if it has none.
@@ -35,13 +34,11 @@ pub fn cards(entries: &[IndexEntry<'_>]) -> Vec<Card> {
 fn card(entry: &IndexEntry<'_>) -> Option<Card> {
     let (size, results) = entry.results.last_key_value()?;
     let paper = &entry.manifest.paper;
-    let conclusion = results.conclusion();
     Some(Card {
         slug: paper.slug.clone(),
         title: escape_markdown(&paper.title),
-        holds: conclusion.answer.name(),
         says: typeset(&summary_sentence(entry.manifest)),
-        headline: reproduced_count(conclusion),
+        headline: reproduced_count(results.conclusion()),
         report: format!("reports/{size}/{}", paper.slug),
         figure: lead_figure(entry.manifest),
     })
@@ -116,11 +113,7 @@ pub(super) fn reproduced_count(conclusion: Conclusion) -> String {
     };
     caveats.push((reclassified.len(), "failed and reclassified"));
 
-    let caveats: Vec<String> = caveats
-        .into_iter()
-        .filter(|(count, _)| *count > 0)
-        .map(|(count, word)| format!("{count} {word}"))
-        .collect();
+    let caveats = nonzero_counts(caveats);
     if caveats.is_empty() {
         count
     } else {

@@ -6,7 +6,7 @@ use harness_core::axes::Axes;
 use harness_core::final_value::{self, Better, Directions};
 use harness_core::grid;
 use harness_core::manifest::{Contender, ExperimentSpec, FigureX, Manifest, OwnData};
-use harness_core::run::{Outcome, Run, RunTable};
+use harness_core::run::{Run, RunTable, has_results};
 use harness_core::size::Size;
 use harness_core::statistics::{Interval, median_interval};
 use harness_formats::reduce::ExperimentRuns;
@@ -200,11 +200,7 @@ impl<'a> Comparison<'a> {
 
         let mut runs: BTreeMap<&Axes, Vec<&Run>> = BTreeMap::new();
         for run in table.runs() {
-            let is_absent = matches!(
-                run.outcome,
-                Outcome::Skipped { .. } | Outcome::Failed { .. }
-            );
-            if run.cell.experiment == spec.name && !is_absent {
+            if run.cell.experiment == spec.name && has_results(&run.outcome) {
                 runs.entry(&run.cell.axes).or_default().push(run);
             }
         }

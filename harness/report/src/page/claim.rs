@@ -24,7 +24,7 @@ const MAX_PARTS_SHOWN: usize = 6;
 
 /// Formats a part's estimate. That of a bound says on which side the worst run lies.
 fn measured_part(manifest: &Manifest, claim: &Claim, part: &Part) -> String {
-    let test = claim.tests.iter().find(|test| test.name == part.test);
+    let test = claim.test(&part.test);
     match test.and_then(|test| distance_from_bound(&test.statistic, part)) {
         Some(words) if part.estimand == Estimand::Surely => {
             format!("{words} in the worst run, n = {}", part.n)
@@ -71,12 +71,7 @@ pub(crate) fn claim_view(
         .map(|deviation| &deviation.id);
     let experiments: BTreeSet<&str> = claim.tests.iter().map(|test| &*test.experiment).collect();
     let (measured, criterion) = measured_and_criterion(manifest, claim, finding);
-    let looks = claim
-        .tests
-        .iter()
-        .map(|test| manifest.looks(&test.experiment))
-        .max()
-        .unwrap_or(1);
+    let looks = manifest.looks_of(claim);
 
     context! {
         is_reproduced => verdict == Verdict::Reproduced,
@@ -145,12 +140,7 @@ fn control_view(
 
 /// Returns the template data on what happened to a claim after its first results: changes, and a second run.
 fn history_view(results: &Results<'_>, claim: &Claim) -> Value {
-    let Results {
-        manifest,
-        evidence,
-        size,
-        ..
-    } = results;
+    let Results { manifest, size, .. } = results;
     let revisions = claim.revisions.iter().map(|revision| {
         context! {
             change => escape_markdown(revision.change.trim()),
@@ -164,10 +154,8 @@ fn history_view(results: &Results<'_>, claim: &Claim) -> Value {
         .as_ref()
         .filter(|successor| manifest.claim(successor).is_some());
 
-    let second = match (
-        evidence.second_verdict(&claim.id),
-        evidence.second_finding(&claim.id),
-    ) {
+    let (id, evidence) = (&claim.id, &results.evidence);
+    let second = match (evidence.second_verdict(id), evidence.second_finding(id)) {
         (Some(verdict), Some(finding)) if *size == Size::Paper => {
             // Another test may have decided the second run.
             let (measured, criterion) = measured_and_criterion(manifest, claim, finding);
@@ -202,11 +190,7 @@ fn confidence_level(looks: u32, parts: usize) -> String {
 
 /// Returns whether every undecided part of a claim has used the last of several declared looks.
 fn is_out_of_looks(manifest: &Manifest, claim: &Claim, finding: &Finding, size: Size) -> bool {
-    let has_looks = claim
-        .tests
-        .iter()
-        .any(|test| manifest.looks(&test.experiment) > 1);
-    if finding.verdict != Verdict::Inconclusive || !has_looks {
+    if finding.verdict != Verdict::Inconclusive || manifest.looks_of(claim) == 1 {
         return false;
     }
 
@@ -215,7 +199,7 @@ fn is_out_of_looks(manifest: &Manifest, claim: &Claim, finding: &Finding, size: 
         .iter()
         .filter(|part| part.state == PartState::Undecided);
     undecided.all(|part| {
-        let test = claim.tests.iter().find(|test| test.name == part.test);
+        let test = claim.test(&part.test);
         let spec = test.and_then(|test| manifest.experiment(&test.experiment));
         spec.is_some_and(|spec| part.n >= spec.most_replicates(size) as usize)
     })
@@ -410,7 +394,7 @@ pub fn seen(manifest: &Manifest, claim: &Claim, finding: &Finding) -> String {
         };
         sentences.push(format!("{same} of {all} measurements {state}."));
         if part.state == PartState::Undecided && part.margin < 0.0 {
-            let test = claim.tests.iter().find(|test| test.name == part.test);
+            let test = claim.test(&part.test);
             let looks = test.map_or(1, |test| manifest.looks(&test.experiment));
             sentences.push(format!(
                 "This {} confidence interval lies outside the criterion. But a claim with {all} \

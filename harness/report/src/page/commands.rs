@@ -10,12 +10,8 @@ use crate::results::Results;
 
 /// Describes how to run a claim; see [`for_experiments`].
 pub(super) fn for_claim(results: &Results<'_>, claim: &Claim) -> Option<Value> {
-    let specs: Vec<_> = claim
-        .tests
-        .iter()
-        .filter_map(|test| results.manifest.experiment(&test.experiment))
-        .collect();
-    for_experiments(results, &specs)
+    let specs = results.manifest.experiments_of(claim);
+    for_experiments(results, &specs.collect::<Vec<_>>())
 }
 
 /// Returns the first size, from the report's on, at which one of these experiments has cells, and the arguments of
@@ -54,14 +50,8 @@ pub(super) fn optional_datasets<'a>(
 
 /// Returns the id of the first claim that has cells at the report's size.
 pub(super) fn example_claim(results: &Results<'_>) -> Option<String> {
-    let has_cells = |name: &str| {
-        results
-            .manifest
-            .experiment(name)
-            .is_some_and(|spec| spec.waits_for(results.size).is_none())
-    };
-    let (claim, _) = results
-        .judged()
-        .find(|(claim, _)| claim.tests.iter().any(|test| has_cells(&test.experiment)))?;
+    let has_cells = |spec: &ExperimentSpec| spec.waits_for(results.size).is_none();
+    let mut claims = results.judged().map(|(claim, _)| claim);
+    let claim = claims.find(|claim| results.manifest.experiments_of(claim).any(has_cells))?;
     Some(claim.id.clone())
 }

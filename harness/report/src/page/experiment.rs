@@ -1,8 +1,7 @@
 //! The template data for one experiment.
 
-use std::collections::BTreeMap;
-
 use harness_core::axes::Axes;
+use harness_core::diagnostics::nonzero_counts;
 use harness_core::grid;
 use harness_core::manifest::{ExperimentSpec, Figure, TableSpec, pooled};
 use harness_core::run::Outcome;
@@ -17,7 +16,7 @@ use crate::number::{join_interval, significant};
 use crate::results::{Results, file_stem};
 use crate::templates::{code, escape_literal, escape_markdown};
 use harness_formats::outcomes::CellRow;
-use harness_formats::summaries::{Band, FigureKind, FigureRow, Summary};
+use harness_formats::summaries::{Band, FigureKind, FigureRow, Summary, TableRows};
 
 /// Tables with more rows than this are folded.
 const LONG_TABLE: usize = 16;
@@ -59,12 +58,8 @@ pub(super) fn experiment_view(
         .descriptions
         .iter()
         .map(|(name, text)| (name, escape_markdown(text)));
-    let claims = results.manifest.claims.iter().filter(|claim| {
-        claim
-            .tests
-            .iter()
-            .any(|test| test.experiment == experiment.name)
-    });
+    let claims = results.manifest.claims.iter();
+    let claims = claims.filter(|claim| claim.reads(&experiment.name));
 
     context! {
         name => &experiment.name,
@@ -158,22 +153,13 @@ fn describe_cells(experiment: &ExperimentSpec, size: Size, cells: &[&CellRow]) -
 /// Counts the cells by outcome, as in `120 cells: 118 done, 2 diverged`.
 pub(super) fn outcomes<'a>(cells: impl Iterator<Item = &'a CellRow>) -> String {
     let names: Vec<&str> = cells.map(|cell| cell.outcome.name()).collect();
-    let counts: Vec<(usize, &str)> = Outcome::NAMES
-        .iter()
-        .map(|name| (names.iter().filter(|other| *other == name).count(), *name))
-        .filter(|(count, _)| *count > 0)
-        .collect();
+    let count = |name| (names.iter().filter(|other| **other == name).count(), name);
+    let counts = nonzero_counts(Outcome::NAMES.map(count));
 
-    match counts.as_slice() {
-        [] => "no cells".to_owned(),
-        [(all, name)] if *name == Outcome::Done.name() => format!("{all} cells, all done"),
-        _ => {
-            let counts: Vec<String> = counts
-                .iter()
-                .map(|(count, name)| format!("{count} {name}"))
-                .collect();
-            format!("{} cells: {}", names.len(), counts.join(", "))
-        }
+    match names.len() {
+        0 => "no cells".to_owned(),
+        all if count(Outcome::Done.name()).0 == all => format!("{all} cells, all done"),
+        all => format!("{all} cells: {}", counts.join(", ")),
     }
 }
 
@@ -302,56 +288,53 @@ fn table_view(
 ) -> Option<Value> {
     let stem = file_stem(&experiment.name, &spec.id);
     let table = results.report.tables.get(&stem)?;
-    let targets = &experiment.targets;
-    let varying: Vec<&String> = table
-        .axes
-        .iter()
-        .filter(|name| {
-            let mut values = table.rows.iter().map(|row| row.axes.get(name));
-            let first = values.next();
-            values.any(|value| Some(value) != first)
-        })
-        .collect();
-
-    let mut points: Vec<(&Axes, BTreeMap<&str, &Summary>)> = Vec::new();
-    for row in &table.rows {
-        if points.last().is_none_or(|(axes, _)| **axes != row.axes) {
-            points.push((&row.axes, BTreeMap::new()));
-        }
-        if let Some((_, metrics)) = points.last_mut() {
-            metrics.insert(&row.metric, &row.y);
-        }
-    }
-
-    let rows = points.iter().map(|(axes, metrics)| {
-        let values = varying.iter().map(|name| {
-            let value = axes.get(name);
-            value.map_or_else(String::new, |value| escape_literal(&value.to_string()))
-        });
-        let numbers = spec
-            .metrics
-            .iter()
-            .map(|metric| match metrics.get(metric.as_str()) {
-                Some(summary) if targets.iter().any(|it| it.name == *metric) => costs(summary),
-                Some(summary) => spread(summary),
-                None => "–".to_owned(),
-            });
-        values.chain(numbers).collect::<Value>()
-    });
+    let (axes, rows) = table_cells(experiment, spec, table, escape_literal);
 
     Some(context! {
         title => escape_markdown(spec.title.trim_end_matches('.')),
-        axes => varying.iter().copied().collect::<Value>(),
+        axes => Value::from_iter(axes),
         metrics => &spec.metrics,
-        rows => rows.collect::<Value>(),
+        rows => rows.iter().map(Value::from_iter).collect::<Value>(),
         // Whether it is long enough to be folded away.
-        long => points.len() > LONG_TABLE,
+        long => rows.len() > LONG_TABLE,
         file => format!("tables/{stem}.csv"),
     })
 }
 
+/// Returns the axes that vary in a table, and one row per grid point with their values and then the metrics.
+pub(crate) fn table_cells<'a>(
+    experiment: &ExperimentSpec,
+    spec: &TableSpec,
+    table: &'a TableRows,
+    format_value: impl Fn(&str) -> String,
+) -> (Vec<&'a String>, Vec<Vec<String>>) {
+    let varies = |name: &&String| {
+        let mut pairs = table.rows.windows(2);
+        pairs.any(|pair| pair[0].axes.get(name) != pair[1].axes.get(name))
+    };
+    let axes: Vec<&String> = table.axes.iter().filter(varies).collect();
+
+    let rows = table.rows.chunk_by(|a, b| a.axes == b.axes).map(|rows| {
+        let values = axes.iter().map(|name| {
+            let value = rows[0].axes.get(name);
+            value.map_or_else(String::new, |value| format_value(&value.to_string()))
+        });
+        let numbers = spec.metrics.iter().map(|metric| {
+            let row = rows.iter().find(|row| row.metric == *metric);
+            match row {
+                Some(row) if experiment.is_target(metric) => costs(&row.y),
+                Some(row) => spread(&row.y),
+                None => "–".to_owned(),
+            }
+        });
+        values.chain(numbers).collect()
+    });
+    let rows = rows.collect();
+    (axes, rows)
+}
+
 /// Like [`spread`], for the costs of reaching a target. A run that diverged has not reached it either.
-pub(crate) fn costs(summary: &Summary) -> String {
+pub(super) fn costs(summary: &Summary) -> String {
     let cost = |value: f64| {
         if value.is_finite() {
             significant(value, 3)
@@ -363,6 +346,6 @@ pub(crate) fn costs(summary: &Summary) -> String {
 }
 
 /// Formats a median with its band, as in `0.55 [0.51, 0.60]`.
-pub(crate) fn spread(summary: &Summary) -> String {
+pub(super) fn spread(summary: &Summary) -> String {
     join_interval([summary.median, summary.low, summary.high].map(|value| significant(value, 3)))
 }

@@ -1,10 +1,11 @@
 //! Names the test that made a statement fail, where the statement's own phrases do not show it.
 
 use harness_core::claims::{Claim, Finding, JudgedStatement, PartState, Verdict};
+use harness_core::grid;
 use harness_core::manifest::{Manifest, Quantity, Sentence, Statement};
 
 use super::statements::StatementRow;
-use super::words::{estimate_and_criterion, fill_in_intervals, has_values};
+use super::words::{estimate_and_criterion, fill_in_intervals};
 use crate::figure::axes_label;
 use crate::results::Results;
 
@@ -185,7 +186,7 @@ fn quotes_failure(results: &Results<'_>, phrase: &Sentence, finding: &Finding) -
             finding.parts.iter().any(|part| {
                 part.state == PartState::Missed
                     && part.test == *test
-                    && has_values(&part.group, group)
+                    && grid::has(&part.group, group)
             })
         }
         _ => false,
@@ -197,7 +198,7 @@ fn quotes_failure(results: &Results<'_>, phrase: &Sentence, finding: &Finding) -
 /// Describes the deciding test of a claim as plain text, with its estimate and its criterion.
 pub fn deciding_test(manifest: &Manifest, claim: &Claim, finding: &Finding) -> Option<String> {
     let part = finding.deciding(claim)?;
-    let test = claim.tests.iter().find(|test| test.name == part.test)?;
+    let test = claim.test(&part.test)?;
     let (estimate, criterion) = estimate_and_criterion(manifest, test, part);
     let group = if part.group.is_empty() {
         String::new()

@@ -27,11 +27,11 @@ use std::collections::BTreeMap;
 use harness_core::manifest::{Claim, ExperimentSpec, Figure, Manifest};
 use harness_core::seeds::ROOT_SEED;
 use harness_core::size::Size;
-use minijinja::{Environment, Value, context};
+use minijinja::{Value, context};
 
 pub(crate) use self::claim::claim_view;
 pub use self::claim::seen;
-pub(crate) use self::experiment::{costs, spread};
+pub(crate) use self::experiment::table_cells;
 pub(crate) use self::exponents::typeset;
 pub use self::failures::deciding_test;
 pub use self::numbers::{Chart, Numbers, numbers};
@@ -49,7 +49,7 @@ pub(crate) use self::words::{fill_in_caption, fill_in_numbers};
 use self::experiment::{experiment_view, figure_view};
 use self::paper::paper_view;
 use crate::command::Command;
-use crate::figure::{self, Plot, Scene, WIDE, WIDTH, forest, values};
+use crate::figure::{self, Plot, Scene, Styles, WIDE, WIDTH, forest, values};
 use crate::files::{EVIDENCE_PAGE, Files};
 use crate::json;
 use crate::kind::ReportKind;
@@ -91,26 +91,28 @@ fn size_view(size: Size) -> Value {
     context! { word => size.word(), folder => size.name() }
 }
 
-/// Renders the pages, figures and JSON files of a report, as files relative to its folder. Pure:
-/// the same bytes for the same manifest, numbers and findings.
-///
-/// # Errors
-/// [`ReportError::Template`], which is a bug.
-pub(crate) fn render(
-    results: &Results<'_>,
-    kind: &dyn ReportKind,
-    origin: &Origin,
-    seeds: Option<&JudgedSeeds>,
-) -> Result<Files, ReportError> {
-    let plots = plots(results.manifest, kind, &results.report);
-    // The title of a leaderboard may name the user's problem.
-    let escape = if results.manifest.has_leaderboard() {
-        templates::escape_link_text
-    } else {
-        templates::escape_markdown
-    };
-    let title = escape(&results.manifest.paper.title);
-    render_plots(results, kind, origin, seeds, &plots, &title)
+impl Results<'_> {
+    /// Renders the pages, figures and JSON files, with paths relative to the report's folder. With `seeds`, the pages
+    /// also count the verdicts under other root seeds.
+    ///
+    /// # Errors
+    /// [`ReportError::Template`], which is a bug.
+    pub fn render(
+        &self,
+        kind: &dyn ReportKind,
+        origin: &Origin,
+        seeds: Option<&JudgedSeeds>,
+    ) -> Result<Files, ReportError> {
+        let plots = plots(self, kind, Styles::default());
+        // The title of a leaderboard may name the user's problem.
+        let escape = if self.manifest.has_leaderboard() {
+            templates::escape_link_text
+        } else {
+            templates::escape_markdown
+        };
+        let title = escape(&self.manifest.paper.title);
+        render_plots(self, kind, origin, seeds, &plots, &title)
+    }
 }
 
 /// Like [`render`], with the given plots and title, which is Markdown.
@@ -160,7 +162,6 @@ fn render_plots(
         origin,
         kind,
         plots,
-        environment: templates::environment()?,
         common,
         has_statements: !results.conclusion().statements.is_empty(),
         files: Files::new(),
@@ -197,7 +198,6 @@ pub struct Renderer<'a> {
     pub origin: &'a Origin,
     kind: &'a dyn ReportKind,
     plots: &'a BTreeMap<String, Plot>,
-    environment: &'static Environment<'static>,
     /// The template data that all pages share.
     common: Value,
     has_statements: bool,
@@ -211,7 +211,7 @@ impl Renderer<'_> {
 
     fn add_page(&mut self, path: &str, template: &str, data: Value) -> Result<(), ReportError> {
         let data = context! { ..data, ..self.common.clone() };
-        let text = templates::render(self.environment, template, data)?;
+        let text = templates::render(template, data)?;
         self.add_markdown(path, text);
         Ok(())
     }
@@ -219,7 +219,7 @@ impl Renderer<'_> {
     /// Adds the first page from the source of a template, which also sees the data that all pages share.
     pub fn add_front_page(&mut self, template: &str, data: Value) -> Result<(), ReportError> {
         let data = context! { ..data, ..self.common.clone() };
-        let text = templates::render_source(self.environment, template, data)?;
+        let text = templates::render_source(template, data)?;
         self.add_markdown(FRONT_PAGE, text);
         Ok(())
     }
@@ -234,13 +234,13 @@ impl Renderer<'_> {
 
     /// Adds a plot as an SVG file of this width in pixels.
     pub fn add_plot(&mut self, path: &str, plot: &Plot, width: f64) -> Result<(), ReportError> {
-        self.add(path, figure::svg(self.environment, plot, width)?);
+        self.add(path, figure::svg(plot, width)?);
         Ok(())
     }
 
     /// Adds a drawing as an SVG file.
     pub fn add_scene(&mut self, path: &str, scene: &Scene) -> Result<(), ReportError> {
-        self.add(path, scene.svg(self.environment)?);
+        self.add(path, scene.svg()?);
         Ok(())
     }
 

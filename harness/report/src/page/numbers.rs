@@ -7,10 +7,9 @@ use harness_core::claims::{Claim, Finding, Measured, Measurement, Part, RowKind}
 use harness_core::manifest::Manifest;
 
 use super::{named_figure, plots, text};
-use crate::figure::{self, Curve, Panel, Plot, Series, WIDE, values, worst_parts};
+use crate::figure::{self, Curve, Panel, Plot, Series, Styles, WIDE, values, worst_parts};
 use crate::kind::ReportKind;
 use crate::results::{Results, file_stem};
-use crate::templates;
 use harness_formats::error::ReportError;
 use harness_formats::summaries::{FigureRow, Summary};
 use harness_formats::{claims, summaries};
@@ -24,6 +23,8 @@ pub struct Chart {
     pub rows: Vec<FigureRow>,
     /// Their arrangement.
     pub plot: Plot,
+    /// The text below it.
+    pub caption: String,
 }
 
 /// The data of one figure.
@@ -56,10 +57,9 @@ pub fn numbers(
     let manifest = results.manifest;
     let report = &results.report;
     let mut all = BTreeMap::new();
-    let templates = templates::environment()?;
-    let wide = |plot: &Plot| figure::svg(templates, plot, WIDE);
+    let wide = |plot: &Plot| figure::svg(plot, WIDE);
 
-    let plots = plots(manifest, kind, report);
+    let plots = plots(results, kind, Styles::default());
     let csv = |stem: &String| summaries::write_figure(&report.figures[stem]);
     for (stem, plot) in &plots {
         let numbers = Numbers::new(plot, csv(stem), wide(plot)?)?;
@@ -91,7 +91,7 @@ pub fn numbers(
                 .cloned()
                 .collect();
             let plot = replicates(manifest, claim, finding, &rows);
-            let wide = scene.svg(templates)?;
+            let wide = scene.svg()?;
             let numbers = Numbers::new(&plot, claims::write(&rows), wide)?;
             all.insert(format!("claims/{id}"), numbers);
         }

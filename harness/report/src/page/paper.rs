@@ -101,7 +101,7 @@ fn conclusion_view(results: &Results<'_>, seeds: Option<&JudgedSeeds>) -> Value 
         failed_self_tests => self_tests.collect::<Value>(),
         answer => results.headline(),
         answer_sign => results.answer_sign(),
-        reservations => results.reasons().as_deref().map(as_sentence),
+        reservations => results.reasons().map(|reasons| text::capitalised(&reasons) + "."),
         statement_counts => conclusion.statement_counts(),
         scope => escape_markdown(&conclusion.scope),
         answers => answers_view(results, main),
@@ -112,12 +112,6 @@ fn conclusion_view(results: &Results<'_>, seeds: Option<&JudgedSeeds>) -> Value 
         other_seeds,
         held_out => results.held_out().map(|summary| held_out_view(results.manifest, &summary)),
     }
-}
-
-/// Capitalises a clause that starts with an ASCII character, and ends it with a full stop.
-fn as_sentence(clause: &str) -> String {
-    let (initial, rest) = clause.split_at(1);
-    format!("{}{rest}.", initial.to_uppercase())
 }
 
 /// Whether a link to a claim shows the sign of its verdict.

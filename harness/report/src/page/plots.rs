@@ -8,9 +8,9 @@ use harness_formats::summaries::FigureRow;
 use crate::figure::{Plot, Styles, series_names};
 use crate::kind::ReportKind;
 use crate::own_data::comparison::name_series;
-use crate::results::{Report, file_stem};
+use crate::results::{Report, Results, file_stem};
 
-/// What the plot of a declared figure is made from.
+/// The inputs of a declared figure's plot.
 #[derive(Debug)]
 pub struct PlotSource<'a> {
     /// The manifest.
@@ -51,26 +51,12 @@ impl PlotSource<'_> {
     }
 }
 
-/// Returns each figure that has rows, with its experiment.
-fn figures<'a>(
-    manifest: &'a Manifest,
-    report: &'a Report,
-) -> impl Iterator<Item = (&'a ExperimentSpec, &'a Figure, &'a [FigureRow])> {
-    manifest.experiments.iter().flat_map(move |experiment| {
-        experiment.figures.iter().filter_map(move |figure| {
-            let rows = report
-                .figures
-                .get(&file_stem(&experiment.name, &figure.id))?;
-            Some((experiment, figure, rows.as_slice()))
-        })
-    })
-}
-
 /// Adds the series of a report to the known styles.
-pub(super) fn styles(manifest: &Manifest, report: &Report, known: Styles) -> Styles {
+pub(super) fn styles(results: &Results<'_>, known: Styles) -> Styles {
+    let manifest = results.manifest;
     let further = &manifest.paper.explanation.figures;
     let mut groups = vec![BTreeSet::new(); 2];
-    for (experiment, figure, rows) in figures(manifest, report) {
+    for (experiment, figure, rows) in results.figure_rows() {
         let names = series_names(manifest, &experiment.name, figure, rows);
         let is_named = |(name, id): &(String, String)| *name == experiment.name && *id == figure.id;
         // The first names get the clearest colours.
@@ -86,24 +72,15 @@ pub(super) fn styles(manifest: &Manifest, report: &Report, known: Styles) -> Sty
     known.extended(&groups)
 }
 
-/// Returns the figures that have data, by file name.
+/// Returns the figures that have data, by file name. Series with a known style keep it.
 pub(crate) fn plots(
-    manifest: &Manifest,
+    results: &Results<'_>,
     kind: &dyn ReportKind,
-    report: &Report,
-) -> BTreeMap<String, Plot> {
-    styled_plots(manifest, kind, report, Styles::default())
-}
-
-/// Like [`plots`], but series with a known style keep it.
-pub(super) fn styled_plots(
-    manifest: &Manifest,
-    kind: &dyn ReportKind,
-    report: &Report,
     known: Styles,
 ) -> BTreeMap<String, Plot> {
-    let styles = styles(manifest, report, known);
-    let plots = figures(manifest, report).map(|(experiment, figure, rows)| {
+    let (manifest, report) = (results.manifest, &results.report);
+    let styles = styles(results, known);
+    let plots = results.figure_rows().map(|(experiment, figure, rows)| {
         let source = PlotSource {
             manifest,
             report,

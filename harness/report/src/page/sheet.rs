@@ -34,12 +34,8 @@ impl Results<'_> {
         let statements = self.manifest.statements.iter();
         let mut ids: BTreeSet<&str> = statements.flat_map(|one| self.tests_of(one)).collect();
         // A claim that is declared as untested runs at no size.
-        let claims = &self.manifest.claims;
-        ids.retain(|id| {
-            claims
-                .iter()
-                .any(|claim| claim.id == *id && !claim.tests.is_empty())
-        });
+        let has_tests = |claim: &Claim| !claim.tests.is_empty();
+        ids.retain(|id| self.manifest.claim(id).is_some_and(has_tests));
         let [passed, inconclusive, failed, untested] = [
             Verdict::Reproduced,
             Verdict::Inconclusive,
@@ -106,8 +102,7 @@ impl Results<'_> {
 
     /// Returns whether a claim reads an experiment that does not run at this size.
     fn needs_full_size(&self, id: &str) -> bool {
-        let claims = self.manifest.claims.iter().filter(|claim| claim.id == id);
-        let tests = claims.flat_map(|claim| &claim.tests);
+        let tests = self.manifest.claim(id).into_iter().flat_map(|it| &it.tests);
         let mut specs = tests.filter_map(|test| self.manifest.experiment(&test.experiment));
         specs.any(|spec| spec.waits_for(self.size).is_some())
     }

@@ -15,7 +15,6 @@ use crate::templates::escape_markdown;
 
 /// One row of the table of statements, as plain text.
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct StatementRow {
     /// The statement and its verdict.
     pub judged: JudgedStatement,

@@ -114,12 +114,11 @@ fn shows_doubtful_result(results: &Results<'_>) -> bool {
     let figures = front_figures(manifest);
 
     let is_shown = |claim: &Claim| {
-        let reads = |name: &String| claim.tests.iter().any(|test| test.experiment == *name);
         let mut quantities = passages.iter().flat_map(Sentence::quantities);
-        figures.iter().any(|(spec, _)| reads(&spec.name))
+        figures.iter().any(|(spec, _)| claim.reads(&spec.name))
             || quantities.any(|quantity| match quantity {
                 Quantity::Estimate { claim: id, .. } => *id == claim.id,
-                Quantity::Last { experiment, .. } => reads(experiment),
+                Quantity::Last { experiment, .. } => claim.reads(experiment),
                 Quantity::One | Quantity::Own => false,
             })
     };

@@ -113,7 +113,7 @@ pub(crate) fn measured_or_bound(
     part: &Part,
     escape: Escape,
 ) -> String {
-    let test = claim.tests.iter().find(|test| test.name == part.test);
+    let test = claim.test(&part.test);
     match test.and_then(|test| describe_bound(manifest, test, part)) {
         Some(bound) => format!("{}, n = {}", escape(&bound), part.n),
         None => measured(part),
@@ -240,6 +240,13 @@ pub fn list(words: impl IntoIterator<Item = impl ToString>) -> String {
         [rest @ .., last] if !rest.is_empty() => format!("{} and {last}", rest.join(", ")),
         _ => words.concat(),
     }
+}
+
+/// Capitalises the first letter, unless it is a symbol such as α.
+pub(crate) fn capitalised(text: &str) -> String {
+    let mut letters = text.chars();
+    let first = letters.next().map(|letter| letter.to_ascii_uppercase());
+    first.into_iter().chain(letters).collect()
 }
 
 #[cfg(test)]

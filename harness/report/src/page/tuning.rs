@@ -42,10 +42,7 @@ pub(super) fn choices_view(results: &Results<'_>, experiment: &ExperimentSpec) -
     let check = Check::of(results);
     let at_edge = check.at_edge(experiment);
 
-    let is_target = results
-        .manifest
-        .target(&experiment.name, &spec.metric)
-        .is_some();
+    let is_target = experiment.is_target(&spec.metric);
     let spread = if is_target {
         super::experiment::costs
     } else {

@@ -17,7 +17,7 @@ use harness_core::manifest::{Format, Manifest, Piece, Sentence, Shown};
 pub use self::bound::describe_bound;
 pub(super) use self::plain_text::estimate_and_criterion;
 pub(super) use self::references::{
-    criteria_note, fill_in_intervals, first_number, has_values, shared_criterion,
+    criteria_note, fill_in_intervals, first_number, shared_criterion,
 };
 pub(crate) use self::references::{fill_in_caption, fill_in_numbers};
 use super::text;
@@ -59,7 +59,7 @@ pub(super) fn measured_under_name(
 
     let reason = escape(finding.cause.trim_end_matches('.'));
     let part = manifest.shown_part(claim, finding);
-    let test = part.and_then(|part| claim.tests.iter().find(|test| test.name == part.test));
+    let test = part.and_then(|part| claim.test(&part.test));
     let Some((part, test)) = part.zip(test) else {
         let state = if finding.verdict == Verdict::Inconclusive {
             "not decided"

@@ -10,7 +10,7 @@ mod values;
 use std::collections::BTreeMap;
 
 use harness_core::axes::Axes;
-use harness_core::claims::{self, Claim, Estimand, Inputs, Measured, Reason, Test};
+use harness_core::claims::{self, Claim, Inputs, Measured, Reason, Test};
 use harness_core::manifest::{ExperimentSpec, Manifest};
 use harness_core::run::Outcome;
 use harness_core::size::Size;
@@ -26,7 +26,6 @@ use crate::tuning::Choices;
 
 /// The failed runs that enter one claim.
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct SuspectRuns {
     /// The claim's id.
     pub claim: String,
@@ -155,7 +154,7 @@ impl Search<'_> {
     fn describe_runs(&self, claim: &Claim) -> Vec<String> {
         let mut phrases = BTreeMap::new();
         for inputs in self.inputs_of(claim) {
-            let test = claim.tests.iter().find(|test| test.name == inputs.test);
+            let test = claim.test(&inputs.test);
             let Some((test, spec)) = test.zip(self.manifest.experiment(&inputs.experiment)) else {
                 continue;
             };
@@ -210,11 +209,7 @@ impl Search<'_> {
 
 /// Returns whether failed runs are the very thing that a test measures.
 fn counts_failures(test: &Test) -> bool {
-    test.statistic.reads_outcomes()
-        || matches!(
-            test.estimand,
-            Estimand::Share { .. } | Estimand::ViolationsAtMost { .. }
-        )
+    test.statistic.reads_outcomes() || test.estimand.is_proportion()
 }
 
 /// Adds a table of first and final values for each experiment of an external worker that has failed runs, so

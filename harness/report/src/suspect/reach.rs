@@ -10,7 +10,7 @@ use super::symptom::{Quantity, Symptom};
 
 /// Returns the failures among `points` that enter a statistic.
 ///
-/// Where it takes the best of several settings, the losing ones do not count.
+/// If it takes the best of several settings, the losing ones do not count.
 pub(super) fn affecting<'a>(
     statistic: &Statistic,
     points: &[Axes],

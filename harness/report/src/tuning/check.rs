@@ -108,7 +108,7 @@ impl<'a> Check<'a> {
     fn of_parts(&self, claim: &Claim, finding: &Finding) -> Vec<Remarks> {
         let mut all = Vec::new();
         for parts in finding.parts.chunk_by(|a, b| a.test == b.test) {
-            let test = claim.tests.iter().find(|test| test.name == parts[0].test);
+            let test = claim.test(&parts[0].test);
             let experiment = test.and_then(|test| self.manifest.experiment(&test.experiment));
             let Some((test, experiment)) = test.zip(experiment) else {
                 all.extend(parts.iter().map(|_| Remarks::default()));

@@ -156,13 +156,7 @@ fn statistic_shift<'a>(
         tuner.statistic_at(test, &sides)
     };
     let before = statistic(&chosen);
-    let is_ratio = matches!(
-        test.statistic,
-        Statistic::Compare {
-            comparison: Operation::Ratio,
-            ..
-        }
-    );
+    let is_ratio = test.statistic.comparison() == Some(Operation::Ratio);
     Box::new(move |values| {
         if is_ratio {
             estimate * (statistic(values) / before - 1.0)

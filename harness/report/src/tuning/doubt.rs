@@ -36,7 +36,7 @@ pub(super) fn limits(part: &Part, estimate: f64) -> [Option<f64>; 2] {
             (to_low >= 0.0).then_some(to_low),
         ],
         // A proportion's interval is on another scale.
-        PartState::Undecided if is_proportion(part) => [None, None],
+        PartState::Undecided if part.estimand.is_proportion() => [None, None],
         // Noise left it open, so tuning matters only if it outweighs the noise.
         PartState::Undecided => {
             let width = 2.0 * (estimate - part.low).min(part.high - estimate);
@@ -44,13 +44,6 @@ pub(super) fn limits(part: &Part, estimate: f64) -> [Option<f64>; 2] {
         }
     };
     limits.map(|shift| shift.filter(|shift| shift.is_finite()))
-}
-
-const fn is_proportion(part: &Part) -> bool {
-    matches!(
-        part.estimand,
-        Estimand::Share { .. } | Estimand::ViolationsAtMost { .. }
-    )
 }
 
 /// Returns a part's estimate or, for a proportion, the value of the replicate that must just meet the criterion.
@@ -120,7 +113,7 @@ impl Comparison<'_> {
 
         // A part is no longer met once its interval touches a limit.
         let [mut down, mut up] = limits(part, estimate);
-        if part.state == PartState::Met && !is_proportion(part) {
+        if part.state == PartState::Met && !part.estimand.is_proportion() {
             down = down.map(|_| part.criterion.low - part.low);
             up = up.map(|_| part.criterion.high - part.high);
         }

@@ -280,24 +280,13 @@ impl<'a> Choices<'a> {
             let values = code(&self.values(choice.point).to_string());
             format!("{values} for {}", self.name(*choice))
         });
-        first_few(phrases.collect())
+        first_few(phrases)
     }
 }
 
 /// Joins the first few distinct phrases, and counts the others.
-fn first_few(phrases: Vec<String>) -> String {
-    const SHOWN: usize = 5;
-    let mut distinct = Vec::new();
-    for phrase in phrases {
-        if !distinct.contains(&phrase) {
-            distinct.push(phrase);
-        }
-    }
-    if distinct.len() > SHOWN + 1 {
-        let others = distinct.split_off(SHOWN).len();
-        distinct.push(format!("and {others} more"));
-    }
-    distinct.join("; ")
+fn first_few(phrases: impl Iterator<Item = String>) -> String {
+    harness_core::diagnostics::first_few(phrases, 5)
 }
 
 /// Returns a sentence of Markdown for each tuned experiment, with the values that were chosen in its grid.

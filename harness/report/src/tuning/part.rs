@@ -9,7 +9,7 @@ use super::doubt::{Comparison, Doubt, deciding_value, limits};
 use super::profile::{Opening, Profile, Ranges};
 use super::warnings::{Remark, Wording};
 
-/// What the check finds in one part.
+/// The check's findings in one part.
 #[derive(Default)]
 pub(super) struct Remarks {
     /// Those that hold whatever the verdict.

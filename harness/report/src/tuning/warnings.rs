@@ -84,6 +84,10 @@ impl Remark {
     pub(super) const fn is_edge(&self) -> bool {
         matches!(self.cause, Cause::Edge(_))
     }
+
+    fn suggesting(self, values: Vec<f64>) -> Self {
+        Self { values, ..self }
+    }
 }
 
 /// Returns the fact that some remarks state about open edges, and its remedies, which end with "or ".
@@ -104,7 +108,7 @@ pub(super) fn describe_open_edges(manifest: &Manifest, remarks: &[Remark]) -> (S
         _ => format!("add {} to {axis}", additions(remarks)),
     });
     let ranges = remarks.iter().map(|remark| remark.remedy.clone());
-    let limit = match first_few(ranges.filter(|it| !it.is_empty()).collect()).as_str() {
+    let limit = match first_few(ranges.filter(|it| !it.is_empty())).as_str() {
         "" => String::new(),
         ranges => format!("write it as {ranges} in `tune` if the axis has no such values, or "),
     };
@@ -148,9 +152,9 @@ pub(super) fn sentences(
 }
 
 fn sentence(cause: &Cause, claim: Option<&str>, remarks: &[&Remark]) -> String {
-    let subjects = first_few(remarks.iter().map(|it| it.subject.clone()).collect());
+    let subjects = first_few(remarks.iter().map(|it| it.subject.clone()));
     let remedies = remarks.iter().map(|it| it.remedy.clone());
-    let remedies = first_few(remedies.filter(|it| !it.is_empty()).collect());
+    let remedies = first_few(remedies.filter(|it| !it.is_empty()));
     let additions = additions(remarks);
     let id = claim.unwrap_or_default();
     let add = match remedies.as_str() {
@@ -223,7 +227,7 @@ fn additions(remarks: &[&Remark]) -> String {
     let phrases = settings
         .iter()
         .map(|(name, values)| list(values) + &for_setting(name));
-    first_few(phrases.collect())
+    first_few(phrases)
 }
 
 fn for_setting(name: &str) -> String {
@@ -259,12 +263,12 @@ pub(super) struct Wording<'a> {
 }
 
 impl Wording<'_> {
-    fn remark(&self, cause: Cause, subject: String, values: Vec<f64>, remedy: String) -> Remark {
+    fn remark(&self, cause: Cause, subject: String, remedy: String) -> Remark {
         Remark {
             experiment: self.experiment.name.clone(),
             cause,
             subject,
-            values,
+            values: Vec::new(),
             remedy,
         }
     }
@@ -311,7 +315,8 @@ impl Wording<'_> {
         };
         let entry = |range| code(&format!("{{ name = {}, {range} }}", toml(&axis.into())));
         let remedy = opening.range.as_ref().map(entry).unwrap_or_default();
-        self.remark(cause, self.name(profile), opening.additions.clone(), remedy)
+        self.remark(cause, self.name(profile), remedy)
+            .suggesting(opening.additions.clone())
     }
 
     /// Describes a candidate that `ranking` puts above the chosen one. `naming` says how to judge the claim there.
@@ -333,7 +338,7 @@ impl Wording<'_> {
         } else {
             (Cause::Unlucky, naming)
         };
-        self.remark(cause, subject, Vec::new(), remedy)
+        self.remark(cause, subject, remedy)
     }
 
     /// Names a candidate with its setting.
@@ -350,18 +355,13 @@ impl Wording<'_> {
         remedy: String,
     ) -> Remark {
         let cause = Cause::OtherMetric(code(tuned), code(read));
-        self.remark(cause, self.candidate(profile, best), Vec::new(), remedy)
+        self.remark(cause, self.candidate(profile, best), remedy)
     }
 
     /// Describes a candidate whose pilots converged without recording the metric that tunes.
     pub(super) fn stopped(&self, profile: &Profile<'_>, index: usize, metric: &str) -> Remark {
         let subject = self.candidate(profile, index);
-        self.remark(
-            Cause::Stopped(code(metric)),
-            subject,
-            Vec::new(),
-            String::new(),
-        )
+        self.remark(Cause::Stopped(code(metric)), subject, String::new())
     }
 
     /// Says how to end the runs at the step that a test reads, so that tuning chooses there.
@@ -447,7 +447,7 @@ impl Wording<'_> {
         });
         let entries = code(&entries.collect::<Vec<_>>().join(", "));
         let remedy = format!("add {entries} to the claim's `where` in the manifest");
-        self.remark(Cause::IdleCombine, String::new(), Vec::new(), remedy)
+        self.remark(Cause::IdleCombine, String::new(), remedy)
     }
 
     /// Names the settings that have no tuned value because a pilot failed.
@@ -471,7 +471,7 @@ impl Wording<'_> {
             };
             let values = point.only(tuning.axes.iter().map(String::as_str));
             let remedy = code(&values.to_string());
-            self.remark(Cause::FailedPilots, subject, Vec::new(), remedy)
+            self.remark(Cause::FailedPilots, subject, remedy)
         };
         points.into_iter().map(remark).collect()
     }
@@ -481,7 +481,7 @@ impl Wording<'_> {
         // The costs of a target do not show in which direction to search.
         if is_target {
             let cause = Cause::Lost("did not reach the target at any tuned value".to_owned());
-            return self.remark(cause, self.name(profile), Vec::new(), String::new());
+            return self.remark(cause, self.name(profile), String::new());
         }
 
         // Of several axes, the one with the most values is probably the step size.
@@ -509,7 +509,8 @@ impl Wording<'_> {
             None => ("tuned value".to_owned(), Vec::new()),
         };
         let cause = Cause::Lost(format!("{how} at every {axis}"));
-        self.remark(cause, self.name(profile), values, String::new())
+        self.remark(cause, self.name(profile), String::new())
+            .suggesting(values)
     }
 
     /// Returns values below those that diverge, and above those that are only too slow.

@@ -122,7 +122,7 @@ fn curves(figure: &Figure, rows: &[FigureRow], drawn: &[(&Axes, Axes)]) -> Vec<F
     }
 
     let mut kept = Vec::new();
-    for curve in rows.chunk_by(|a, b| a.series == b.series && a.panel == b.panel) {
+    for curve in rows.chunk_by(FigureRow::is_same_curve) {
         let name = names.get(&(curve[0].panel.clone(), curve[0].series.clone()));
         if curve.len() > 1
             && let Some(name) = name

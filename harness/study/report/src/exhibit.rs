@@ -18,18 +18,22 @@ pub(crate) struct Exhibit {
 
 /// The content of an exhibit.
 pub(crate) enum Content {
-    Table {
-        /// The first is the header.
-        rows: Vec<Vec<String>>,
-        /// The number of columns before the numbers.
-        labels: usize,
-        /// The row and column of each bold cell.
-        bold: BTreeSet<(usize, usize)>,
-        /// Whether the last row summarises the others.
-        has_footer: bool,
-    },
+    Table(Table),
     Sketch(Sketch),
     Plot(Box<Plot>),
+}
+
+/// A table of labels and numbers.
+#[derive(Default)]
+pub(crate) struct Table {
+    /// The first is the header.
+    pub(crate) rows: Vec<Vec<String>>,
+    /// The number of columns before the numbers.
+    pub(crate) labels: usize,
+    /// The row and column of each bold cell.
+    pub(crate) bold: BTreeSet<(usize, usize)>,
+    /// Whether the last row summarises the others.
+    pub(crate) has_footer: bool,
 }
 
 impl Exhibit {
@@ -44,7 +48,7 @@ impl Exhibit {
     /// Returns the template data.
     pub(super) fn view(&self) -> Value {
         let table = match &self.content {
-            Content::Table { rows, bold, .. } => Some(table_view(rows, bold)),
+            Content::Table(table) => Some(table_view(table)),
             Content::Sketch(_) | Content::Plot(_) => None,
         };
         let title = self
@@ -58,7 +62,7 @@ impl Exhibit {
 }
 
 /// Returns a table's cells as Markdown.
-fn table_view(rows: &[Vec<String>], bold: &BTreeSet<(usize, usize)>) -> Value {
+fn table_view(Table { rows, bold, .. }: &Table) -> Value {
     let rows = rows.iter().enumerate().map(|(row, cells)| {
         let cells = cells.iter().enumerate().map(|(column, text)| {
             let text = escape_literal(text);

@@ -135,7 +135,7 @@ pub(crate) fn adapt(
     }
 
     let metric = study.metrics.iter().find(|metric| metric.name == figure.y);
-    let mut curves = rows.chunk_by(|a, b| (&a.panel, &a.series) == (&b.panel, &b.series));
+    let mut curves = rows.chunk_by(FigureRow::is_same_curve);
     plot.point_limit = curves
         .any(|curve| curve.len() == MAX_POINTS)
         .then_some(MAX_POINTS);

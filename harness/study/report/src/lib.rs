@@ -58,7 +58,7 @@ impl ReportKind for StudyReport {
         for exhibit in &exhibits {
             let path = format!("figures/{}.svg", exhibit.id);
             match &exhibit.content {
-                Content::Table { .. } => {}
+                Content::Table(_) => {}
                 Content::Sketch(sketch) => {
                     renderer.add_scene(&path, &sketch.scene(&exhibit.caption))?;
                 }

@@ -1,7 +1,5 @@
 //! The means of a study's settings, and where the numbers come from.
 
-use std::collections::BTreeSet;
-
 use harness_core::Axes;
 use harness_core::claims::{Claim, Finding, PartState, Verdict, describe_comparison};
 use harness_core::manifest::Study;
@@ -10,7 +8,7 @@ use harness_report::Results;
 use minijinja::{Value, context};
 
 use crate::collect::run_notes;
-use crate::exhibit::{Content, Exhibit};
+use crate::exhibit::{Content, Exhibit, Table};
 use crate::figure::{Dot, DotChart, MAX_DOTS};
 use crate::grid::Grid;
 use crate::labels::{labels, naming_axes, value};
@@ -205,12 +203,11 @@ impl StudySummary {
         if self.settings() > 0 {
             let rows = self.table(MAX_ROWS, usize::MAX);
             let labels = rows[0].len() - 1 - self.study.metrics.len();
-            let table = Content::Table {
+            let table = Content::Table(Table {
                 rows,
                 labels,
-                bold: BTreeSet::new(),
-                has_footer: false,
-            };
+                ..Table::default()
+            });
             let mut caption = self.caption(MAX_ROWS, usize::MAX, ", best first");
             for spec in &results.manifest.experiments {
                 for target in &spec.targets {
@@ -339,17 +336,10 @@ fn without_numbers(point: &Axes) -> Axes {
 
 /// Says how the deciding part of a one-line claim was tested.
 fn describe(results: &Results<'_>, claim: &Claim, finding: &Finding) -> Option<String> {
-    let manifest = results.manifest;
-    let is_one_line = claim.is_one_line;
-    if !is_one_line || finding.verdict == Verdict::Untested {
+    if !claim.is_one_line || finding.verdict == Verdict::Untested {
         return None;
     }
     let part = finding.deciding(claim)?;
-    describe_comparison(
-        manifest,
-        results.size,
-        claim,
-        part,
-        &results.report.measurements,
-    )
+    let measurements = &results.report.measurements;
+    describe_comparison(results.manifest, results.size, claim, part, measurements)
 }

@@ -6,7 +6,7 @@ use harness_core::Value;
 use harness_core::manifest::Study;
 
 use super::aggregate::MAX_METHODS;
-use super::exhibit::{Content, Exhibit};
+use super::exhibit::{Content, Exhibit, Table};
 use super::grid::{Grid, Method};
 use super::mean::{Mean, legend, with_half_widths};
 use super::wording::{MISSING, axis_heading, best_of, scored, with_direction};
@@ -153,10 +153,10 @@ fn table(study: &Study, grid: &Grid, methods: &[(&String, &Method)], is_tall: bo
             .collect();
     }
 
-    Content::Table {
+    Content::Table(Table {
         rows,
         labels: 1,
         bold,
         has_footer: grid.ranks.is_some() && !is_tall,
-    }
+    })
 }

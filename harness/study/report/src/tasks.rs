@@ -1,7 +1,5 @@
 //! The tables and figures of a study with several tasks.
 
-use std::collections::BTreeSet;
-
 use harness_core::Axes;
 use harness_core::manifest::{Figure, Study};
 use harness_report::figure::{Plot, Styles, series_names};
@@ -10,7 +8,7 @@ use harness_report::{Report, Results};
 
 use super::aggregate::{AGGREGATES, MAX_METHODS, PROFILES, iqm_name};
 use super::bootstrap::Resampled;
-use super::exhibit::{Content, Exhibit};
+use super::exhibit::{Content, Exhibit, Table};
 use super::grid::Grid;
 use super::labels::{labels, relabel};
 use super::mean::{Mean, with_limits};
@@ -135,12 +133,11 @@ impl Tasks {
             } else {
                 " On each task, the worst run scores 0 and the best 1."
             };
-            let content = Content::Table {
+            let content = Content::Table(Table {
                 rows,
                 labels: 1,
-                bold: BTreeSet::new(),
-                has_footer: false,
-            };
+                ..Table::default()
+            });
             exhibits.push(Exhibit::new(
                 "aggregates",
                 caption + scale + &self.grid.tuning_note(),

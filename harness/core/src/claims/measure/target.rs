@@ -113,11 +113,8 @@ struct Costs<'a> {
 
 impl<'a> Costs<'a> {
     fn new(target: &'a Target, statistic: &Statistic, members: &'a [Member<'a>]) -> Self {
-        let common_starts = match statistic {
-            Statistic::Compare {
-                comparison: Comparison::Difference,
-                ..
-            } => common_starts(target, members),
+        let common_starts = match statistic.comparison() {
+            Some(Comparison::Difference) => common_starts(target, members),
             _ => None,
         };
         let mut costs = Self {

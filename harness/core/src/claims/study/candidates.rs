@@ -63,11 +63,7 @@ pub fn tuned_parts(
     let design = Design::new(manifest, size);
     let mut parts = Vec::new();
     for (question, all) in parts_of(&design, claim, measurements) {
-        let mut usable: Vec<_> = all
-            .iter()
-            .map(|it| it.clone().under(&claim.rules))
-            .collect();
-        usable.retain(|setting| !setting.runs.is_empty());
+        let usable = question.usable(&all);
 
         let sides = question.sides.iter().flatten().count();
         let task = |chosen: &[Option<usize>; 2]| -> Option<Vec<TunedSide>> {
@@ -75,7 +71,6 @@ pub fn tuned_parts(
                 .map(|side| tuned_side(&question, &all, side, usable[chosen[side]?].axes()))
                 .collect()
         };
-        let judged = question.test.statistic.metric().unwrap_or_default();
         let chosen = compare(&question, &usable).chosen;
         let tasks: Vec<_> = chosen.iter().filter_map(task).collect();
         if tasks.iter().flatten().any(|side| side.settings.len() > 1) {
@@ -84,7 +79,7 @@ pub fn tuned_parts(
                 tasks,
                 is_relative: matches!(claim.rules.scale, Some(Scale::Relative | Scale::Both)),
                 rises_with_lead: question.sign > 0.0,
-                tuning_metric: claim.rules.scoring.tuning_metric(judged).cloned(),
+                tuning_metric: question.tuning_metric().cloned(),
             });
         }
     }
@@ -98,8 +93,7 @@ fn tuned_side(
     side: usize,
     chosen: &Axes,
 ) -> Option<TunedSide> {
-    let judged = question.test.statistic.metric().unwrap_or_default();
-    let tuning_metric = question.rules.scoring.tuning_metric(judged);
+    let tuning_metric = question.tuning_metric();
     let sign = question.sign_at(chosen);
     let score_sign = tuning_metric.map_or(sign, |metric| metric.sign_at(chosen));
 

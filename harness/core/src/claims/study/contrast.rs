@@ -71,16 +71,11 @@ impl<'a> Contrast<'a> {
     /// Judges the difference between the best settings of the two sides. An undecided result gives
     /// the obstacle to a decision or, if there is none, estimates the runs needed.
     pub(super) fn judge(&self) -> Comparison {
-        let Question {
-            empty,
-            levels,
-            sign,
-            ..
-        } = self.question;
+        let Question { empty, levels, .. } = self.question;
 
         // Swapping the sides undoes the sign.
         let [first, second] = &self.sides;
-        let (plus, minus) = if *sign > 0.0 {
+        let (plus, minus) = if self.question.sign > 0.0 {
             (first, second)
         } else {
             (second, first)
@@ -182,9 +177,7 @@ impl<'a> Contrast<'a> {
 
     /// Names a side's chosen setting, with its number of runs and how it was chosen.
     fn describe_side(&self, side: &Side, indices: &[usize]) -> String {
-        let judged = self.question.test.statistic.metric().unwrap_or_default();
-        let tuning_metric = self.question.rules.scoring.tuning_metric(judged);
-        let choice = match (indices.len(), tuning_metric) {
+        let choice = match (indices.len(), self.question.tuning_metric()) {
             (1, _) => String::new(),
             (count, None) => format!(", best of {count} settings"),
             (count, Some(metric)) => format!(", best of {count} settings by {}", metric.column),
@@ -289,7 +282,7 @@ fn tune_side(
         .map(|index| question.sample(&settings[*index]))
         .collect();
     let mut side = Side::new(samples)?;
-    if question.tunes_on_other_metric() {
+    if question.tuning_metric().is_some() {
         let chosen = question.choose(settings, indices)?;
         side.fix(indices.binary_search(&chosen).ok()?);
     }

@@ -93,11 +93,7 @@ fn plan_confirmation<'a>(
         return None;
     }
 
-    let mut settings: Vec<_> = settings
-        .iter()
-        .map(|setting| setting.clone().under(question.rules))
-        .collect();
-    settings.retain(|setting| !setting.runs.is_empty());
+    let settings = question.usable(settings);
     Confirmation::plan(question, &settings, &compare(question, &settings))
 }
 
@@ -147,15 +143,7 @@ pub fn describe_comparison(
     part: &Part,
     measurements: &[Measurement],
 ) -> Option<String> {
-    describe(&Design::new(manifest, size), claim, part, measurements)
-}
-
-fn describe(
-    design: &Design<'_>,
-    claim: &Claim,
-    part: &Part,
-    measurements: &[Measurement],
-) -> Option<String> {
+    let design = &Design::new(manifest, size);
     let (question, settings) = parts_of(design, claim, measurements)
         .into_iter()
         .find(|(question, _)| question.empty.group == part.group)?;

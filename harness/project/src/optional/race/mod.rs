@@ -19,7 +19,7 @@ use harness_core::shell::quoted;
 use harness_core::{Size, grid};
 use harness_race::entries::baselines;
 pub use harness_race::entries::{Entrant, Entrants};
-pub use harness_race::{Comparison, CurvePoint, Leaderboard, Standing, curves, is_race};
+pub use harness_race::{Comparison, CurvePoint, Leaderboard, Standing, curves};
 pub use kit_race::Entry;
 use kit_race::entry::Launch;
 use kit_race::names::{RECIPE, short_name};

@@ -5,9 +5,9 @@ use harness_core::manifest::{ExperimentSpec, Figure, Manifest, TableSpec};
 
 use super::text::with_formulas;
 use super::{Column, Document, LinePlot, Table};
-use crate::figure::Plot;
+use crate::figure::{Plot, Styles};
 use crate::kind::{PaperReport, ReportKind};
-use crate::page::{costs, fill_in_caption, plots, spread, text, verdict_word};
+use crate::page::{fill_in_caption, plots, table_cells, text, verdict_word};
 use crate::results::{Results, file_stem};
 use harness_formats::summaries::{Band, TableRows};
 
@@ -61,7 +61,7 @@ impl Document {
     /// Appends the figures and tables that the manifest declares. `note` ends each figure's caption.
     pub fn experiments(&mut self, results: &Results<'_>, kind: &dyn ReportKind, note: &str) {
         let manifest = results.manifest;
-        let mut plots = plots(manifest, kind, &results.report);
+        let mut plots = plots(results, kind, Styles::default());
         for experiment in &manifest.experiments {
             let replicates = *experiment.replicates.at(results.size);
             for figure in &experiment.figures {
@@ -186,13 +186,7 @@ fn summary_table(
     spec: &TableSpec,
     data: &TableRows,
 ) -> Table {
-    let varying = data.axes.iter().filter(|name| {
-        data.rows
-            .windows(2)
-            .any(|pair| pair[0].axes.get(name) != pair[1].axes.get(name))
-    });
-    let axes: Vec<&String> = varying.collect();
-
+    let (axes, rows) = table_cells(experiment, spec, data, |text| display_name(manifest, text));
     let header = axes
         .iter()
         .map(|name| (display_name(manifest, name), Column::Left));
@@ -206,24 +200,9 @@ fn summary_table(
         experiment.name
     );
 
-    let targets = &experiment.targets;
     let mut table = Table::new(&caption, header.chain(metrics));
-    for rows in data.rows.chunk_by(|a, b| a.axes == b.axes) {
-        let values = axes.iter().map(|name| {
-            let value = rows[0].axes.get(name);
-            value.map_or_else(String::new, |value| {
-                display_name(manifest, &value.to_string())
-            })
-        });
-        let numbers = spec.metrics.iter().map(|metric| {
-            let row = rows.iter().find(|row| row.metric == *metric);
-            match row {
-                Some(row) if targets.iter().any(|it| it.name == *metric) => costs(&row.y),
-                Some(row) => spread(&row.y),
-                None => "–".to_owned(),
-            }
-        });
-        table.row(values.chain(numbers));
+    for row in rows {
+        table.row(row);
     }
     table
 }

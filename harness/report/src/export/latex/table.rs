@@ -12,7 +12,6 @@ const CHARACTERS_PER_LINE: f64 = 90.0;
 
 /// The layout of a table column.
 #[derive(Clone, Copy, Debug, PartialEq)]
-#[non_exhaustive]
 pub enum Column {
     /// One line, aligned left.
     Left,

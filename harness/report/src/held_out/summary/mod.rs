@@ -8,6 +8,7 @@ use harness_core::claims::Verdict;
 use harness_core::manifest::{HeldOutChange, HeldOutProblem, HeldOutRun, Manifest, Scope};
 
 use super::{LOOKS, miss, outcome_name, result_name};
+use crate::page::text::capitalised;
 use crate::results::Results;
 
 /// The category in which a problem is counted, in the order in which they are listed.
@@ -321,9 +322,8 @@ impl Summary {
                 standing == Standing::NotRun && entries.len() == self.entries.len();
             if standing != Standing::Passed && !is_all_pending {
                 let names: Vec<String> = entries.into_iter().map(name).collect();
-                let (initial, rest) = standing.name().split_at(1);
-                let initial = initial.to_uppercase();
-                sentences.push(format!("{initial}{rest}: {}.", names.join("; ")));
+                let label = capitalised(standing.name());
+                sentences.push(format!("{label}: {}.", names.join("; ")));
             }
         }
         sentences.join(" ")

@@ -18,8 +18,8 @@ use self::own_data::{Paragraph, Wording};
 use self::reference::{REFERENCE, claim_result, figure_table};
 pub use self::reference::{missing_number, wider_interval};
 use super::experiment::{figure_view, note};
-use super::plots::{styled_plots, styles};
-use super::text::{statement, symbol, verdict_word};
+use super::plots::{plots, styles};
+use super::text::{capitalised, statement, symbol, verdict_word};
 use super::words::measured_under_name;
 use super::{FRONT_PAGE, Origin, render_plots};
 use crate::figure::{self, Plot, Styles, WIDE, label_in};
@@ -32,7 +32,6 @@ use crate::templates::{self, code, escape_markdown, escape_outside_code};
 
 /// The differences between a run and the paper's own.
 #[derive(Clone, Debug, Default)]
-#[non_exhaustive]
 pub struct Variant {
     /// The name of each of the user's files, and a description of its shape.
     pub files: Vec<(String, String)>,
@@ -106,7 +105,7 @@ impl Variant {
     ) -> Result<Vec<String>, ReportError> {
         let manifest = results.manifest;
         // A method keeps the colour that it has on the paper's page.
-        let known = reference.map(|paper| styles(paper.manifest, &paper.report, Styles::default()));
+        let known = reference.map(|paper| styles(paper, Styles::default()));
 
         let page = Page {
             results,
@@ -114,10 +113,9 @@ impl Variant {
             variant: self,
             reference,
             comparison: Comparison::new(manifest, results.size, runs),
-            plots: styled_plots(
-                manifest,
+            plots: plots(
+                results,
                 kind,
-                &results.report,
                 self.method_styles(results, reference, known.unwrap_or_default()),
             ),
         };
@@ -125,17 +123,15 @@ impl Variant {
         // The title may name the user's files.
         let title = templates::escape_link_text(&manifest.paper.title);
         let mut files = render_plots(page.results, kind, origin, None, &page.plots, &title)?;
-        let environment = templates::environment()?;
         for (spec, figure) in page.shown() {
             let Some(figure) = figure else { continue };
             let stem = file_stem(&spec.name, &figure.id);
-            let svg = figure::svg(environment, &page.plots[&stem], WIDE)?;
+            let svg = figure::svg(&page.plots[&stem], WIDE)?;
             files.insert(format!("figures/{stem}-wide.svg"), svg.into_bytes());
         }
         let warnings = crate::tuning::Check::of(results).all();
         let tuning_warnings: Vec<_> = warnings.iter().map(|it| it.linked("claims")).collect();
         let text = templates::render(
-            environment,
             "variant.md",
             context! { tuning_warnings, ..page.view(origin) },
         )?;
@@ -315,7 +311,7 @@ impl<'a> Page<'a> {
 
         let mut notes: Vec<String> = part.and_then(missing_number).into_iter().collect();
         notes.extend(part.and_then(|part| wider_interval(finding, part)));
-        let test = part.and_then(|part| claim.tests.iter().find(|test| test.name == part.test));
+        let test = part.and_then(|part| claim.test(&part.test));
         if test.is_some_and(|test| self.variant.on_other_data.contains(&test.experiment)) {
             notes.push("Measured on built-in data, not on yours.".to_owned());
         }
@@ -422,11 +418,4 @@ fn sweep_view(table: &SweepTable, spec: &ExperimentSpec) -> Value {
         metrics => metrics.collect::<Value>(),
         ..Table { header, rows }.view()
     }
-}
-
-/// Capitalises the first letter, unless it is a symbol such as α.
-fn capitalised(text: &str) -> String {
-    let mut letters = text.chars();
-    let first = letters.next().map(|letter| letter.to_ascii_uppercase());
-    first.into_iter().chain(letters).collect()
 }

@@ -4,11 +4,12 @@ use std::collections::BTreeMap;
 
 use harness_core::axes::Axes;
 use harness_core::claims::{Claim, Estimand, Finding, Part, PartState, Verdict};
+use harness_core::grid;
 use harness_core::manifest::{ExperimentSpec, Figure, FigureX, Manifest};
-use harness_formats::axes_text::{decode, decode_value};
 use harness_formats::summaries::{FigureKind, FigureRow, Summary};
 
 use super::Table;
+use crate::frames::row_axes;
 use crate::number::significant;
 use crate::page::text::{self, symbol, verdict_word};
 use crate::page::words::measured_and_criterion;
@@ -16,13 +17,6 @@ use crate::results::{Results, file_stem};
 
 /// The header of the column with the reference's numbers.
 pub(super) const REFERENCE: &str = "Reference run";
-
-/// Returns whether `variant` has all values of `reference`. It can have more axes.
-fn extends(variant: &Axes, reference: &Axes) -> bool {
-    reference
-        .iter()
-        .all(|(axis, value)| variant.get(axis) == Some(value))
-}
 
 fn median(summary: &Summary) -> String {
     if summary.median.is_finite() {
@@ -36,10 +30,7 @@ fn median(summary: &Summary) -> String {
 fn points(figure: &Figure, rows: &[FigureRow]) -> BTreeMap<Axes, (f64, Summary)> {
     let mut points = BTreeMap::new();
     for row in rows.iter().filter(|row| row.kind == FigureKind::Measured) {
-        let mut axes = decode(&row.series).unwrap_or_default();
-        if let (Some(axis), Ok(value)) = (&figure.panels, decode_value(&row.panel)) {
-            axes.set(axis, value);
-        }
+        let mut axes = row_axes(row, figure.panels.as_deref());
         if let FigureX::Axis(axis) = &figure.x {
             axes.set(axis, row.x);
         }
@@ -86,7 +77,7 @@ pub(super) fn figure_table(
         let reference = reference_points
             .iter()
             .flatten()
-            .find(|(other, _)| extends(axes, other))
+            .find(|(other, _)| grid::has(axes, other))
             .map(|(_, (x, y))| describe_point(figure, *x, y));
         vec![
             text::axes(results.manifest, axes, str::to_owned),
@@ -127,7 +118,7 @@ pub(super) fn claim_result(
         finding
             .parts
             .iter()
-            .find(|other| other.test == part.test && extends(&part.group, &other.group))
+            .find(|other| other.test == part.test && grid::has(&part.group, &other.group))
     });
     let Some(same) = same else {
         return Some(verdict);

@@ -1,6 +1,6 @@
 //! Describes a test of a target by the limit that its runs prove, if some of them never arrived.
 
-use harness_core::claims::{Comparison, Criterion, Estimand, Part, Statistic, Test};
+use harness_core::claims::{Comparison, Criterion, Estimand, Part, Test};
 use harness_core::manifest::{Format, Manifest};
 
 use super::format_criterion;
@@ -17,7 +17,7 @@ impl Bound {
     /// Returns `None` unless the part reads a target, and has such an estimate and such a limit.
     pub(super) fn of(manifest: &Manifest, test: &Test, part: &Part) -> Option<Self> {
         manifest.target_of(test)?;
-        let is_ratio = comparison(test) == Some(Comparison::Ratio);
+        let is_ratio = test.statistic.comparison() == Some(Comparison::Ratio);
         // In a mean, even one ratio of 0 would overstate the gain.
         let lowest = match part.estimand {
             Estimand::Share { .. } | Estimand::ViolationsAtMost { .. } => return None,
@@ -52,15 +52,9 @@ impl Bound {
             _ => self.rounded(3),
         };
         let criterion = if self.is_upper {
-            Criterion {
-                high: limit,
-                ..Criterion::ALL
-            }
+            Criterion::at_most(limit)
         } else {
-            Criterion {
-                low: limit,
-                ..Criterion::ALL
-            }
+            Criterion::at_least(limit)
         };
         format_criterion(format, &criterion)
     }
@@ -110,19 +104,12 @@ impl Bound {
     }
 }
 
-const fn comparison(test: &Test) -> Option<Comparison> {
-    match &test.statistic {
-        Statistic::Compare { comparison, .. } => Some(*comparison),
-        _ => None,
-    }
-}
-
 /// Describes a part in plain text if runs that did not reach its target leave it without an estimate.
 pub fn describe_bound(manifest: &Manifest, test: &Test, part: &Part) -> Option<String> {
     let target = manifest.target_of(test)?;
     match (Bound::of(manifest, test, part), &test.measured) {
         (Some(bound), Some(phrase)) => Some(super::with_number(phrase, |it| bound.format(it))),
-        (Some(bound), None) => Some(bound.in_words(comparison(test), &target.unit)),
+        (Some(bound), None) => Some(bound.in_words(test.statistic.comparison(), &target.unit)),
         (None, _) => {
             (part.n > 0 && !part.estimate.is_finite()).then(|| "no finite estimate".to_owned())
         }

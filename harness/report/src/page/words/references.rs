@@ -97,7 +97,7 @@ fn setting(results: &Results<'_>, quantity: &Quantity) -> Option<MeasuredNumber>
     }
 
     let mut points = grid::points(spec, results.size);
-    points.retain(|axes| has_values(axes, point));
+    points.retain(|axes| grid::has(axes, point));
     if let Some(choices) = Choices::read(results.manifest, spec, results.size, &results.report)
         && choices.tuner.spec.axes.contains(metric)
     {
@@ -350,24 +350,14 @@ pub(in crate::page) fn criteria_note(
 }
 
 /// Returns a test as the manifest declares it.
-pub(super) fn declared_test<'a>(
-    results: &Results<'a>,
-    claim: &str,
-    test: &str,
-) -> Option<&'a Test> {
-    let claim = results.manifest.claims.iter().find(|one| one.id == claim)?;
-    claim.tests.iter().find(|one| one.name == test)
-}
-
-/// Returns the only part of a test in these results that has the values of `group`.
-fn own_part(results: &Results<'_>, claim: &str, test: &str, group: &Axes) -> Option<Part> {
-    only_part(results.finding(claim)?, test, group)
+fn declared_test<'a>(results: &Results<'a>, claim: &str, test: &str) -> Option<&'a Test> {
+    results.manifest.claim(claim)?.test(test)
 }
 
 /// Returns the part of a test that has these axis values, if there is exactly one.
 pub(super) fn only_part(finding: &Finding, test: &str, group: &Axes) -> Option<Part> {
     let parts = finding.parts.iter();
-    only(parts.filter(|part| part.test == test && has_values(&part.group, group))).cloned()
+    only(parts.filter(|part| part.test == test && grid::has(&part.group, group))).cloned()
 }
 
 /// Returns the part of a claim to which a quantity refers, on the scale of the format.
@@ -377,7 +367,7 @@ fn part_of(results: &Results<'_>, quantity: &Quantity, format: &Format) -> Optio
     };
     let test = declared_test(results, claim, test)?;
     let mut part = match OtherRun::of(group, &test.each) {
-        None => own_part(results, claim, &test.name, group)?,
+        None => only_part(results.finding(claim)?, &test.name, group)?,
         Some((run, group)) => other_part(results, &run, claim, test, &group)?,
     };
 
@@ -426,7 +416,7 @@ fn look_up(results: &Results<'_>, quantity: &Quantity, format: &Format) -> Optio
             let row = tables.iter().find_map(|table| {
                 let stem = file_stem(experiment, &table.id);
                 let rows = results.report.tables.get(&stem)?.rows.iter();
-                only(rows.filter(|row| row.metric == *metric && has_values(&row.axes, point)))
+                only(rows.filter(|row| row.metric == *metric && grid::has(&row.axes, point)))
             });
             match row {
                 Some(row) => MeasuredNumber::new(row.y.median, row.y.low, row.y.high),
@@ -434,12 +424,6 @@ fn look_up(results: &Results<'_>, quantity: &Quantity, format: &Format) -> Optio
             }
         }
     }
-}
-
-pub(in crate::page) fn has_values(axes: &Axes, wanted: &Axes) -> bool {
-    wanted
-        .iter()
-        .all(|(name, value)| axes.get(name) == Some(value))
 }
 
 /// Returns the item if there is exactly one.

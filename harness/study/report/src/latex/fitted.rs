@@ -3,10 +3,11 @@
 //! A table that is wider than a column spans both. One that is wider than the page is split, so that its text stays at
 //! 7 to 8 pt.
 
-use std::collections::BTreeSet;
 use std::fmt::Write as _;
 
 use harness_report::latex::{caption, escape};
+
+use crate::exhibit::Table;
 
 /// The usual widths of a column and of the page in a two-column paper, in points. The second allows for
 /// scaling the text down to about 7 pt.
@@ -16,17 +17,7 @@ const PAGE_WIDTH: f64 = 535.0;
 const PADDING: f64 = 3.0;
 const ROWS_PER_FLOAT: usize = 55;
 
-/// A table of labels and numbers.
-pub(super) struct Fitted<'a> {
-    /// The first is the header.
-    pub(super) rows: &'a [Vec<String>],
-    /// The number of columns before the numbers.
-    pub(super) labels: usize,
-    pub(super) bold: &'a BTreeSet<(usize, usize)>,
-    pub(super) has_footer: bool,
-}
-
-impl Fitted<'_> {
+impl Table {
     /// Returns the table's source, split into floats by columns and then into at most
     /// `ROWS_PER_FLOAT` rows. Each float repeats the header.
     pub(super) fn source(&self, text: &str, label: &str) -> String {
@@ -203,11 +194,10 @@ mod tests {
         let row = |first: &str, cell: &str| {
             [vec![first.to_owned()], vec![cell.to_owned(); methods]].concat()
         };
-        let table = Fitted {
-            rows: &[row("dataset", "adam, lr = 0.001"), row("ionosphere", cell)],
+        let table = Table {
+            rows: vec![row("dataset", "adam, lr = 0.001"), row("ionosphere", cell)],
             labels: 1,
-            bold: &BTreeSet::new(),
-            has_footer: false,
+            ..Table::default()
         };
         table.source("Title.", "tab:x")
     }

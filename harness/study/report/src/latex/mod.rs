@@ -10,7 +10,6 @@ use harness_report::latex::{
     ClaimsLayout, Document, LinePlot, caption, escape, escape_with_code_spans,
 };
 
-use self::fitted::Fitted;
 use crate::exhibit::Content;
 use crate::figure::{Mark, Sketch, Stroke};
 use crate::summary::StudySummary;
@@ -41,18 +40,7 @@ pub(super) fn add_exhibits(document: &mut Document, results: &Results<'_>, summa
         let id = exhibit.id;
         let text = &exhibit.caption;
         match exhibit.content {
-            Content::Table {
-                rows,
-                labels,
-                bold,
-                has_footer,
-            } => {
-                let table = Fitted {
-                    rows: &rows,
-                    labels,
-                    bold: &bold,
-                    has_footer,
-                };
+            Content::Table(table) => {
                 let source = table.source(text, &format!("tab:{id}"));
                 document.part(format!("tables/{id}"), source);
             }

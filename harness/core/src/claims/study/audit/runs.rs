@@ -7,7 +7,7 @@ use crate::claims::finding::{Measured, Measurement, Part};
 use crate::claims::part::{self, Levels};
 use crate::claims::row_kind::RowKind;
 use crate::grid;
-use crate::model::{Combine, Concern, Rules, Statistic, Study, Test};
+use crate::model::{Combine, Concern, Field, Rules, Statistic, Study, Test};
 use crate::statistics::best::{Sample, Side};
 
 /// The audit's rows for one test, ordered by kind, grid point and replicate.
@@ -91,45 +91,6 @@ impl Observation {
     }
 }
 
-/// The audit's rows for one grid point, by kind. Each list is ordered by replicate.
-struct PointFacts<'a> {
-    lengths: &'a [&'a Measurement],
-    tuning: &'a [&'a Measurement],
-    at_common_step: &'a [&'a Measurement],
-    off_peak: &'a [&'a Measurement],
-    curve: &'a [&'a Measurement],
-    diverged_later: &'a [&'a Measurement],
-    patience: &'a [&'a Measurement],
-    flat: &'a [&'a Measurement],
-    complete: &'a [&'a Measurement],
-}
-
-impl PointFacts<'_> {
-    /// Joins a run's measurement with the facts about it; `None` if it is unusable.
-    fn observe(&self, row: &Measurement) -> Option<Observation> {
-        let find = |rows: &[&Measurement]| {
-            let index = rows.binary_search_by_key(&row.replicate, |fact| fact.replicate);
-            number(rows[index.ok()?])
-        };
-
-        Some(Observation {
-            replicate: row.replicate,
-            value: number(row)?,
-            tuning: find(self.tuning),
-            ending: find(self.lengths).map(|length| Ending {
-                length,
-                patience: find(self.patience).unwrap_or_default() as usize,
-                is_flat: find(self.flat).is_some(),
-                is_complete: find(self.complete).is_some(),
-            }),
-            at_common_step: find(self.at_common_step),
-            off_peak: find(self.off_peak),
-            curve: find(self.curve),
-            diverged_later: find(self.diverged_later).is_some(),
-        })
-    }
-}
-
 /// The runs of one grid point.
 #[derive(Clone, Debug)]
 pub(in crate::claims) struct SettingRuns<'a> {
@@ -156,34 +117,46 @@ impl<'a> SettingRuns<'a> {
         facts: &Facts<'a>,
     ) -> Option<Self> {
         let (unit, lengths) = facts.lengths(point);
-        let point_facts = PointFacts {
-            lengths,
-            tuning: facts.rows(&RowKind::Tuning, point),
-            at_common_step: facts.rows(&RowKind::AtCommonStep, point),
-            off_peak: facts.rows(&RowKind::OffPeak, point),
-            curve: facts.rows(&RowKind::Curve, point),
-            diverged_later: facts.rows(&RowKind::DivergedLater, point),
-            patience: facts.rows(&RowKind::Patience, point),
-            flat: facts.rows(&RowKind::Flat, point),
-            complete: facts.rows(&RowKind::Complete, point),
+        let rows_of = |kind| facts.rows(&kind, point);
+        let tuning = rows_of(RowKind::Tuning);
+        let at_common_step = rows_of(RowKind::AtCommonStep);
+        let off_peak = rows_of(RowKind::OffPeak);
+        let curve = rows_of(RowKind::Curve);
+        let diverged_later = rows_of(RowKind::DivergedLater);
+        let patience = rows_of(RowKind::Patience);
+        let flat = rows_of(RowKind::Flat);
+        let complete = rows_of(RowKind::Complete);
+
+        // The rows of each kind are ordered by replicate.
+        let observe = |row: &&Measurement| {
+            let find = |rows: &[&Measurement]| {
+                let index = rows.binary_search_by_key(&row.replicate, |fact| fact.replicate);
+                number(rows[index.ok()?])
+            };
+            Some(Observation {
+                replicate: row.replicate,
+                value: number(row)?,
+                tuning: find(tuning),
+                ending: find(lengths).map(|length| Ending {
+                    length,
+                    patience: find(patience).unwrap_or_default() as usize,
+                    is_flat: find(flat).is_some(),
+                    is_complete: find(complete).is_some(),
+                }),
+                at_common_step: find(at_common_step),
+                off_peak: find(off_peak),
+                curve: find(curve),
+                diverged_later: find(diverged_later).is_some(),
+            })
         };
 
+        let confirmation = rows_of(RowKind::Confirmation).iter();
+        let missing = rows_of(RowKind::Missing).iter();
         Some(Self {
             point,
-            runs: rows
-                .iter()
-                .map(|row| point_facts.observe(row))
-                .collect::<Option<_>>()?,
-            confirmation: facts
-                .rows(&RowKind::Confirmation, point)
-                .iter()
-                .filter_map(|row| point_facts.observe(row))
-                .collect(),
-            missing: facts
-                .rows(&RowKind::Missing, point)
-                .iter()
-                .map(|row| row.replicate)
-                .collect(),
+            runs: rows.iter().map(observe).collect::<Option<_>>()?,
+            confirmation: confirmation.filter_map(observe).collect(),
+            missing: missing.map(|row| row.replicate).collect(),
             dropped: Vec::new(),
             pooled: None,
             unit,
@@ -307,10 +280,16 @@ impl<'a> Question<'a> {
         sample
     }
 
-    /// Returns whether another metric than the judged one chooses the settings.
-    pub(in crate::claims) fn tunes_on_other_metric(&self) -> bool {
+    /// Returns the metric that chooses the settings, if it is not the judged one.
+    pub(in crate::claims) fn tuning_metric(&self) -> Option<&'a Field> {
         let judged = self.test.statistic.metric().unwrap_or_default();
-        self.rules.scoring.tuning_metric(judged).is_some()
+        self.rules.scoring.tuning_metric(judged)
+    }
+
+    /// Returns the settings that have runs left under the claim's rules.
+    pub(in crate::claims) fn usable<'s>(&self, all: &[SettingRuns<'s>]) -> Vec<SettingRuns<'s>> {
+        let settings = all.iter().map(|setting| setting.clone().under(self.rules));
+        settings.filter(|it| !it.runs.is_empty()).collect()
     }
 
     /// Returns the best of some settings, by the metric that tunes.

@@ -6,7 +6,7 @@ use super::{Comparison, Facts, PEAK, peak_remedy, range};
 use crate::claims::finding::{Measured, Measurement, Part, PartState};
 use crate::claims::part::{self, Levels};
 use crate::claims::{Reason, RowKind};
-use crate::model::{self, Concern, Estimand, Rules, Statistic, Study, Test};
+use crate::model::{self, Concern, Estimand, Rules, Study, Test};
 use crate::statistics::best::MIN_RUNS;
 use crate::statistics::fold_correction;
 
@@ -206,13 +206,10 @@ fn has_diverged(row: &Measurement) -> bool {
 
 /// Returns whether the mean of a comparison rests on replicates that differ only by rounding errors.
 fn is_constant(test: &Test, result: &Comparison) -> bool {
-    let tolerance = match test.statistic {
-        Statistic::Compare {
-            comparison: model::Comparison::Difference,
-            ..
-        } => 1e-4,
-        Statistic::Compare { .. } => 1e-12,
-        _ => return false,
+    let tolerance = match test.statistic.comparison() {
+        Some(model::Comparison::Difference) => 1e-4,
+        Some(model::Comparison::Ratio) => 1e-12,
+        None => return false,
     };
 
     let part = &result.part;

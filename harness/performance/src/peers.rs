@@ -37,13 +37,6 @@ pub struct PeerTime {
     pub start_up_seconds: Option<f64>,
 }
 
-impl PeerTime {
-    /// Returns whether the peer is plain `NumPy` rather than an optimised program.
-    pub(crate) fn is_plain(&self) -> bool {
-        self.peer.starts_with("NumPy")
-    }
-}
-
 /// A timing with our time divided by the peer's, followed by the ends of that ratio's interval if the file has them.
 #[derive(Serialize)]
 pub(crate) struct Compared<'a> {
@@ -51,7 +44,6 @@ pub(crate) struct Compared<'a> {
     pub(crate) ratio: Vec<f64>,
     /// Our seconds and their ratio to the peer's, if the program's start-up is included.
     with_start_up: Option<[f64; 2]>,
-    is_plain: bool,
 }
 
 impl<'a> Compared<'a> {
@@ -68,7 +60,6 @@ impl<'a> Compared<'a> {
             time,
             ratio,
             with_start_up: whole.map(|whole| [whole, whole / time.peer_seconds]),
-            is_plain: time.is_plain(),
         }
     }
 }

@@ -72,9 +72,7 @@ impl<'a> Summary<'a> {
     ) -> Result<Self, PerformanceError> {
         let mut slowdowns: Vec<Slowdown> = table::read(&folder.join(SLOWDOWNS_FILE))?;
         let peers: Vec<_> = input.peers.iter().map(Compared::new).collect();
-        let behind = peers
-            .iter()
-            .filter(|peer| !peer.time.is_plain() && peer.ratio[0] > 1.0);
+        let behind = peers.iter().filter(|peer| peer.ratio[0] > 1.0);
         slowdowns.extend(behind.map(|Compared { time: row, .. }| Slowdown {
             what: format!(
                 "{}'s cell `{}` is slower than {}",
@@ -115,10 +113,7 @@ fn processors<'a>(
     history: Option<&PaperHistory<'a>>,
 ) -> Vec<&'a str> {
     let seconds = input.seconds.iter().filter(|row| row.paper == paper);
-    let peers = input
-        .peers
-        .iter()
-        .filter(|row| row.paper == paper && !row.is_plain());
+    let peers = input.peers.iter().filter(|row| row.paper == paper);
     let mut others: BTreeSet<&str> = seconds.map(|row| row.cpu.as_str()).collect();
     others.extend(peers.map(|row| row.cpu.as_str()));
 
@@ -156,9 +151,7 @@ impl<'a> PaperRow<'a> {
             .filter(|row| row.paper == paper && row.cpu == cpu);
         let ratios = peers
             .iter()
-            .filter(|peer| {
-                peer.time.paper == paper && peer.time.cpu == cpu && !peer.time.is_plain()
-            })
+            .filter(|peer| peer.time.paper == paper && peer.time.cpu == cpu)
             .map(|peer| &peer.ratio);
 
         // The history belongs to the processor that timed its newest revision.

@@ -31,7 +31,6 @@ ROOT = HERE.parents[2]
 TABLE = ROOT / "reports/performance/peers.csv"
 COLUMNS = ["paper", "experiment", "peer", "seconds", "peer_seconds", "date", "revision", "cpu", "low", "high"]
 COLUMNS += ["start_up_seconds"]
-PLAIN = "NumPy"
 
 
 def output(*command: str | Path) -> str:
@@ -75,7 +74,7 @@ def measure(program: Path, paper: str, peer: Peer, turns: int) -> tuple[list[flo
             # The second run finds every cell in the cache, and otherwise does the same work.
             start_up.append(run_cells(program, paper, work, ids, store)[0])
         cells: list[Cell] = json.loads(printed)["cells"]
-        if turn == 0 and peer.library != PLAIN:
+        if turn == 0:
             peer.run(np.random.default_rng(0), cells[0])  # Compiles it.
         start = time.process_time()
         found = [peer.run(np.random.default_rng(replicate), cell) for replicate, cell in enumerate(cells)]
@@ -89,27 +88,22 @@ def measure(program: Path, paper: str, peer: Peer, turns: int) -> tuple[list[flo
     return ours, theirs, statistics.median(start_up)
 
 
-def peers(paper: str, plain: bool) -> list[Peer]:
-    """Returns a paper's plain NumPy peer, or its optimised ones."""
-    name = paper.replace("-", "_")
-    if not plain:
-        return importlib.import_module(f"compiled.{name}").PEERS
-    module = importlib.import_module(name)
-    return [Peer(module.WORK, lambda rng, _cell: module.run(rng), PLAIN)]
+def peers(paper: str) -> list[Peer]:
+    return importlib.import_module(f"compiled.{paper.replace('-', '_')}").PEERS
 
 
-def papers(folder: Path) -> list[str]:
-    slugs = (path.stem.replace("_", "-") for path in folder.glob("*.py"))
+def papers() -> list[str]:
+    slugs = (path.stem.replace("_", "-") for path in HERE.glob("compiled/*.py"))
     return sorted(slug for slug in slugs if (ROOT / "papers" / slug).is_dir())
 
 
-def save(paper: str, plain: bool, measured: list[list[str]]) -> None:
-    """Replaces a paper's rows for one kind of peer."""
+def save(paper: str, measured: list[list[str]]) -> None:
+    """Replaces a paper's rows."""
     modified = git(ROOT, "status", "--porcelain", "--untracked-files=no", "--", "harness", "papers")
     revision = git(ROOT, "rev-parse", "--short=10", "HEAD") + ("+" if modified else "")
     origin = [git(ROOT, "show", "--no-patch", "--format=%cs", "HEAD"), revision, cpu()]
     known = list(csv.reader(TABLE.read_text().splitlines()))[1:] if TABLE.exists() else []
-    kept = [[*row, "", "", ""][: len(COLUMNS)] for row in known if (row[0], row[2].startswith(PLAIN)) != (paper, plain)]
+    kept = [[*row, "", "", ""][: len(COLUMNS)] for row in known if row[0] != paper]
     rows = kept + [row[:5] + origin + row[5:] for row in measured]
     with TABLE.open("w", newline="") as file:
         csv.writer(file, lineterminator="\n").writerows([COLUMNS, *sorted(rows)])
@@ -118,20 +112,19 @@ def save(paper: str, plain: bool, measured: list[list[str]]) -> None:
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("papers", nargs="*", metavar="PAPER", help="default: all")
-    parser.add_argument("--plain", action="store_true", help="time the plain NumPy peers instead of the optimised ones")
     parser.add_argument("--turns", type=int, default=20, help="runs of each program (default: 20)")
     parser.add_argument("--dry-run", action="store_true", help="print the ratios and write nothing")
     parser.add_argument("--program", type=Path, default=ROOT / "target/release/reproduce")
     arguments = parser.parse_args()
     if arguments.turns < 1:
         parser.error("--turns must be at least 1")
-    known = papers(HERE if arguments.plain else HERE / "compiled")
+    known = papers()
     if unknown := sorted(set(arguments.papers) - set(known)):
         parser.error(f"no such peer for {', '.join(unknown)}; choose from {', '.join(known)}")
     data.table(data.DIGITS)  # Parsed outside the timing.
     for paper in arguments.papers or known:
         measured = []
-        for peer in peers(paper, arguments.plain):
+        for peer in peers(paper):
             *times, start_up = measure(arguments.program.resolve(), paper, peer, arguments.turns)
             ours, theirs = map(statistics.geometric_mean, times)
             ends = interval([a / b for a, b in zip(*times)])[1:] if arguments.turns >= 5 else ()
@@ -144,7 +137,7 @@ def main() -> None:
                 [paper, peer.work.name, library, f"{ours:.4g}", f"{theirs:.4g}", low, high, f"{start_up:.3g}"]
             )
         if not arguments.dry_run:
-            save(paper, arguments.plain, measured)
+            save(paper, measured)
 
 
 if __name__ == "__main__":

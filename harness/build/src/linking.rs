@@ -1,6 +1,6 @@
 //! Linker options that shorten a program's start-up.
 
-use std::env;
+use crate::script::variable;
 
 /// Links the package's programs at a fixed address, if they use glibc as a shared library.
 ///
@@ -11,8 +11,8 @@ use std::env;
     reason = "that is how a build script talks to cargo"
 )]
 pub fn link_at_fixed_address() {
-    let has_glibc = env::var("TARGET").is_ok_and(|target| target.ends_with("-linux-gnu"));
-    let features = env::var("CARGO_CFG_TARGET_FEATURE").unwrap_or_default();
+    let has_glibc = variable("TARGET").is_ok_and(|target| target.ends_with("-linux-gnu"));
+    let features = variable("CARGO_CFG_TARGET_FEATURE").unwrap_or_default();
     if has_glibc && !features.contains("crt-static") {
         println!("cargo::rustc-link-arg-bins=-no-pie");
     }

@@ -112,6 +112,6 @@ fn profile(target: &str) -> String {
     clippy::disallowed_methods,
     reason = "cargo talks to build scripts through the environment"
 )]
-fn variable(name: &str) -> Result<String, BuildError> {
+pub(crate) fn variable(name: &str) -> Result<String, BuildError> {
     env::var(name).map_err(|error| BuildError(format!("{name}, which cargo sets: {error}")))
 }

@@ -115,7 +115,7 @@ impl Results<'_> {
     }
 }
 
-/// Like [`render`], with the given plots and title, which is Markdown.
+/// Like [`Results::render`], with the given plots and title, which is Markdown.
 fn render_plots(
     results: &Results<'_>,
     kind: &dyn ReportKind,

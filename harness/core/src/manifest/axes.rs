@@ -51,7 +51,7 @@ pub(super) fn per_size<'a, T: Clone>(
     if !node.has("smoke") {
         let message = format!("`{}` has no value for size smoke", node.key);
         let note = "a size that is left out takes the value of the next smaller one";
-        node.push(Problem::new(node.span, message).note(note));
+        node.reject(message, note);
     }
     if valid { PerSize::filled(values) } else { None }
 }
@@ -106,13 +106,7 @@ fn read_layers<'a>(table: &Table<'a>, shared: &BTreeMap<&'a str, Node<'a>>) -> G
 
 /// Reads the values of one axis of the product grid.
 fn add_axis<'a>(grid: &mut Grid<'a>, location: Node<'a>, entry: Node<'a>) {
-    let values = per_size(entry, |node| {
-        if range::is_range(node) {
-            range::values(node)
-        } else {
-            values(node)
-        }
-    });
+    let values = per_size(entry, |node| range::values_or(node, values));
 
     let name = Node {
         key_span: location.key_span,
@@ -131,7 +125,7 @@ fn check_axis_name(axis: Node<'_>) -> bool {
     if RESERVED.contains(&axis.key) {
         let message = format!("`{}` cannot be the name of an axis", axis.key);
         let note = "tables and the names of cells use this word for something else";
-        axis.push(Problem::new(axis.key_span, message).note(note));
+        axis.at_key().reject(message, note);
         return false;
     }
     axis.key_is_name()
@@ -262,7 +256,7 @@ fn cases(table: &Table<'_>, grid: &Grid<'_>, defaults: &Axes) -> Vec<Axes> {
                 let message = format!("`{}` is an axis of the grid already", entry.key);
                 let note =
                     "the grid is combined with every case, so an axis belongs to only one of them";
-                entry.push(Problem::new(entry.key_span, message).note(note));
+                entry.at_key().reject(message, note);
             }
         }
 

@@ -1,7 +1,7 @@
 //! `[[claim]]` and `[[deviation]]`.
 
 use super::control::{self, ControlDraft};
-use super::experiment::{ExperimentDraft, Shared};
+use super::experiment::{ExperimentDraft, Shared, named};
 use super::keys::{CONTROL, REVISION, TEST};
 use super::reader::{Node, Table, forbid};
 use super::study::{one_line, scoring};
@@ -50,14 +50,13 @@ pub(super) fn claim<'a>(
     }
 
     let kinds = Kind::ALL.map(|kind| (kind.name(), kind));
-    let kind = table.get("kind").and_then(|node| node.word(&kinds));
     let figure = table.get("figure");
     let claim = Claim {
         id: identifier(table),
         says: table.text("says"),
         source: table.text("source"),
         sheet: table.text("sheet"),
-        kind: kind.unwrap_or_default(),
+        kind: table.word("kind", &kinds).unwrap_or_default(),
         basis: table.get("basis").map(Node::basis).unwrap_or_default(),
         tolerance: table.text("tolerance"),
         tests: Vec::new(),
@@ -154,8 +153,8 @@ pub(super) fn complete_one_line(
 /// Checks that a tested claim has tests, and not both controls and a reason to have none.
 fn check_complete(node: Node<'_>, no_tests: bool, no_controls: bool) {
     if no_tests {
-        let problem = Problem::new(node.span, "the claim has no tests");
-        node.push(problem.note("give `all = [{ … }]`, or `untested = \"reason\"`"));
+        let note = "give `all = [{ … }]`, or `untested = \"reason\"`";
+        node.reject("the claim has no tests", note);
     }
     if !no_controls && node.has("uncontrolled") {
         let span = node.child("uncontrolled").key_span;
@@ -176,10 +175,7 @@ fn resolve_figure(
         .split_once('/')
         .or(own_experiment.map(|name| (name, text)))?;
 
-    let Some(draft) = experiments
-        .iter()
-        .find(|draft| draft.spec.name == experiment)
-    else {
+    let Some(draft) = named(experiments, experiment) else {
         let names = experiments.iter().map(|draft| draft.spec.name.as_str());
         location.unknown("experiment", experiment, names);
         return None;
@@ -208,20 +204,15 @@ fn identifier(table: &Table<'_>) -> String {
     };
     let text = node.text().unwrap_or_default();
     if !text.chars().all(|c| c.is_ascii_alphanumeric() || c == '-') {
-        let problem = Problem::new(node.span, format!("`{text}` is not an id"));
-        node.push(problem.note("ids are letters, digits and hyphens"));
+        let note = "ids are letters, digits and hyphens";
+        node.reject(format!("`{text}` is not an id"), note);
     }
     text.to_owned()
 }
 
 /// Reads one deviation.
 pub(super) fn deviation<'a>(table: &Table<'a>) -> (Deviation, Node<'a>) {
-    let claims = table
-        .get("claims")
-        .map(Node::items)
-        .unwrap_or_default()
-        .into_iter()
-        .filter_map(Node::text);
+    let claims = table.items("claims").into_iter().filter_map(Node::text);
     let deviation = Deviation {
         id: identifier(table),
         claims: claims.map(str::to_owned).collect(),

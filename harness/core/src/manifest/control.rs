@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use super::axes;
-use super::experiment::ExperimentDraft;
+use super::experiment::{ExperimentDraft, named};
 use super::reader::{Node, Table};
 use super::test::{self, TestDraft};
 use crate::axes::Axes;
@@ -37,7 +37,7 @@ pub(super) fn control<'a>(
     }
 
     let sizes = Size::ALL.map(|size| (size.name(), size));
-    let size_nodes = table.get("sizes").map(Node::items).unwrap_or_default();
+    let size_nodes = table.items("sizes");
     let control = Control {
         name: table.line("name"),
         set,
@@ -68,7 +68,7 @@ fn added_axes(
     let mut added = BTreeSet::new();
     for test in tests {
         let name = &test.test.experiment;
-        let Some(experiment) = experiments.iter().find(|draft| draft.spec.name == *name) else {
+        let Some(experiment) = named(experiments, name) else {
             continue;
         };
         for axis in &experiment.control_axes {

@@ -31,8 +31,8 @@ pub(super) fn criterion(table: &Table<'_>, statistic: &Statistic) -> Option<Crit
 /// Reads exactly one of `within`, `at-least`, `at-most`, `above` and `below`.
 fn interval(table: &Table<'_>) -> Option<Criterion> {
     if let Some(slack) = table.get("slack") {
-        let problem = Problem::new(slack.key_span, "`slack` without a bound");
-        slack.push(problem.note("a bound is a metric: `at-most = \"bound\"`"));
+        let note = "a bound is a metric: `at-most = \"bound\"`";
+        slack.at_key().reject("`slack` without a bound", note);
     }
 
     let only = table.one_of(
@@ -46,36 +46,25 @@ fn interval(table: &Table<'_>) -> Option<Criterion> {
 
     let limit = only.number()?;
     let open = matches!(only.key, "above" | "below");
-    Some(if matches!(only.key, "at-least" | "above") {
-        Criterion {
-            low: limit,
-            open,
-            ..Criterion::ALL
-        }
-    } else {
-        Criterion {
-            high: limit,
-            open,
-            ..Criterion::ALL
-        }
-    })
+    let (low, high) = match only.key {
+        "at-least" | "above" => (limit, Criterion::ALL.high),
+        _ => (Criterion::ALL.low, limit),
+    };
+    Some(Criterion { low, high, open })
 }
 
 fn within(node: Node<'_>) -> Option<Criterion> {
     let limits = node.array("two numbers, [low, high]")?;
     // Equal limits are allowed: they select a single number.
-    if let [low, high] = limits.as_slice()
+    let (low, high) = if let [low, high] = limits.as_slice()
         && let (Some(low), Some(high)) = (low.number(), high.number())
         && low.total_cmp(&high).is_eq()
     {
-        return Some(Criterion {
-            low,
-            high,
-            open: false,
-        });
-    }
+        (low, high)
+    } else {
+        read_interval(node)?
+    };
 
-    let (low, high) = read_interval(node)?;
     Some(Criterion {
         low,
         high,
@@ -95,8 +84,9 @@ pub(super) fn check_attainable(test: &Test, criterion: Criterion, node: Node<'_>
     let combine = reading.combine;
     // Any combination but the mean gives 0 or 1, and the spread of such numbers is meaningless.
     if combine == Combine::Spread {
-        let problem = Problem::new(node.child("combine").span, "an outcome has no spread");
-        node.push(problem.note("allowed: max, min, mean, median"));
+        let note = "allowed: max, min, mean, median";
+        node.child("combine")
+            .reject("an outcome has no spread", note);
         return;
     }
 
@@ -111,7 +101,7 @@ pub(super) fn check_attainable(test: &Test, criterion: Criterion, node: Node<'_>
             .find_map(|key| node.get(key))
             .unwrap_or(node);
         let note = "an outcome metric is 1 for a cell with that outcome, else 0";
-        node.push(Problem::new(location.span, message).note(note));
+        location.reject(message, note);
     }
 }
 
@@ -131,7 +121,7 @@ pub(super) fn estimand(node: Node<'_>) -> Option<Estimand> {
     let keys = node.value.as_table().map(toml::map::Map::len);
     if keys != Some(1) {
         let message = "`estimand` must be a word or a table with one key";
-        node.push(Problem::new(node.span, message).note(NOTE));
+        node.reject(message, NOTE);
         return None;
     }
 

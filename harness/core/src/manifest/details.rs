@@ -48,8 +48,8 @@ pub(super) fn check(file: &Table<'_>, claims: &[ClaimDraft<'_>]) {
         } else if entry.table(&DETAILS).is_some() {
             for key in DETAILS.keys.iter().filter(|key| entry.has(key.name)) {
                 let message = format!("claim {} already has `{}`", entry.key, key.name);
-                let problem = Problem::new(entry.child(key.name).key_span, message);
-                entry.push(problem.note("delete it here or in the claim"));
+                let location = entry.child(key.name).at_key();
+                location.reject(message, "delete it here or in the claim");
             }
         }
     }

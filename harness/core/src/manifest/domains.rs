@@ -4,7 +4,6 @@ pub(super) mod code;
 
 use super::keys::TUNED_AXIS;
 use super::reader::Node;
-use crate::diagnostics::Problem;
 use crate::model::{ExperimentSpec, Study};
 use crate::size::Size;
 use crate::value::Value;
@@ -24,10 +23,8 @@ pub(super) fn read(tune: Node<'_>, experiment: &mut ExperimentSpec, study: Optio
         let forbid = |key: &str, is_excluded: &dyn Fn(f64) -> bool| {
             if let Some(value) = values.iter().find(|value| is_excluded(**value)) {
                 let message = format!("`{key}` excludes {value}, which is a value of `{given}`");
-                let problem = Problem::new(range.node.child(key).span, message);
-                range
-                    .node
-                    .push(problem.note(format!("correct or remove `{key}`")));
+                let location = range.node.child(key);
+                location.reject(message, format!("correct or remove `{key}`"));
             }
         };
 

@@ -4,7 +4,6 @@ use super::axes;
 use super::keys::LINE;
 use super::range::read_interval;
 use super::reader::{Node, Table};
-use crate::diagnostics::Problem;
 use crate::model::{ExperimentSpec, Figure, FigureX, Overlay, ReferenceLine, TableSpec};
 
 /// The names of scales, with whether each is logarithmic.
@@ -12,8 +11,7 @@ const SCALES: [(&str, bool); 2] = [("log", true), ("linear", false)];
 
 /// Reads an optional scale, which is logarithmic by default.
 pub(super) fn scale(table: &Table<'_>, key: &str) -> bool {
-    let given = table.get(key).and_then(|node| node.word(&SCALES));
-    given.unwrap_or(true)
+    table.word(key, &SCALES).unwrap_or(true)
 }
 
 /// Reads a figure. Axis labels default to the descriptions of the metrics.
@@ -91,8 +89,8 @@ fn horizontal(node: Node<'_>) -> Option<FigureX> {
         return Some(FigureX::Axis(axis.to_owned()));
     }
     if text.contains(':') {
-        let problem = Problem::new(node.span, format!("`x` cannot be `{text}`"));
-        node.push(problem.note("allowed: \"step\", a metric, or \"axis:NAME\""));
+        let note = "allowed: \"step\", a metric, or \"axis:NAME\"";
+        node.reject(format!("`x` cannot be `{text}`"), note);
         return None;
     }
     Some(FigureX::Metric(text.to_owned()))

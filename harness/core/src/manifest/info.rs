@@ -7,7 +7,6 @@ use super::keys::{NATIVE_ARITHMETIC, PUBLISHED, SCOPE};
 use super::reader::{Node, Table};
 use super::sentence::sentence;
 use super::{answers, statement};
-use crate::diagnostics::Problem;
 use crate::model::{NativeArithmetic, PaperInfo, Published, Scope, Scopes};
 use crate::size::Size;
 
@@ -76,8 +75,8 @@ fn slug(table: &Table<'_>, default_slug: &str) -> String {
     let is_allowed = |c: char| c.is_ascii_lowercase() || c.is_ascii_digit() || c == '-';
     if !text.chars().all(is_allowed) {
         let location = node.unwrap_or(table.node);
-        let problem = Problem::new(location.span, format!("`{text}` is not a slug"));
-        location.push(problem.note("slugs are lower-case letters, digits and hyphens"));
+        let note = "slugs are lower-case letters, digits and hyphens";
+        location.reject(format!("`{text}` is not a slug"), note);
     }
     text.to_owned()
 }
@@ -119,10 +118,10 @@ fn scopes(table: &Table<'_>) -> [Option<Scope>; 4] {
         ["not-run", "as-published", "from"] => switch_at(from, &not_run(), &as_published()),
         ["stand-ins", "as-published", "from"] => switch_at(from, &stand_ins(), &as_published()),
         _ => {
-            let problem = Problem::new(table.node.span, "`scope` must state exactly one scope");
-            table.node.push(problem.note(
+            table.node.reject(
+                "`scope` must state exactly one scope",
                 "give one of `stand-ins`, `as-published` and `not-run`, or two of them with `from`",
-            ));
+            );
             Default::default()
         }
     }

@@ -36,9 +36,8 @@ pub(super) fn metrics<'a>(table: &Table<'a>, shared: &BTreeMap<&'a str, Node<'a>
         && table.get("metrics").is_none()
         && table.get("scalars").is_none()
     {
-        let problem = Problem::new(table.node.span, "the experiment records nothing");
         let note = "give `metrics = { name = \"description\" }` or `scalars = { … }`";
-        table.node.push(problem.note(note));
+        table.node.reject("the experiment records nothing", note);
     }
     metrics
 }
@@ -60,11 +59,11 @@ fn read_names<'a>(
         if entry.key == "step" {
             let message = "a metric cannot be called `step`";
             let note = "figures and slopes use this word for the step itself";
-            location.push(Problem::new(location.key_span, message).note(note));
+            location.at_key().reject(message, note);
         } else if metrics.descriptions.contains_key(entry.key) {
             let message = format!("`{}` is recorded twice", entry.key);
             let note = "`metrics` are recorded over steps, `scalars` once";
-            location.push(Problem::new(location.key_span, message).note(note));
+            location.at_key().reject(message, note);
         } else if entry.key_is_name() {
             names.push(entry.key.to_owned());
             metrics
@@ -86,8 +85,7 @@ fn read_description(entry: Node<'_>, metrics: &mut Metrics) -> String {
         return String::new();
     };
 
-    let better = table.get("better").and_then(|node| node.word(&DIRECTIONS));
-    if let Some(is_larger) = better {
+    if let Some(is_larger) = table.word("better", &DIRECTIONS) {
         metrics.directions.insert(entry.key.to_owned(), is_larger);
     }
     table.text("says")

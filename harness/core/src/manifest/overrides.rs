@@ -224,16 +224,10 @@ fn experiment_mut<'a>(
     manifest: &'a mut Manifest,
     name: &str,
 ) -> Result<&'a mut ExperimentSpec, String> {
-    let names: Vec<String> = manifest
-        .experiments
-        .iter()
-        .map(|spec| spec.name.clone())
-        .collect();
-    manifest
-        .experiments
-        .iter_mut()
-        .find(|spec| spec.name == name)
-        .ok_or_else(|| unknown("experiment", name, "", &names))
+    let specs = &mut manifest.experiments;
+    let names: Vec<String> = specs.iter().map(|spec| spec.name.clone()).collect();
+    let spec = specs.iter_mut().find(|spec| spec.name == name);
+    spec.ok_or_else(|| unknown("experiment", name, "", &names))
 }
 
 fn unknown(what: &str, given: &str, context: &str, allowed: &[String]) -> String {

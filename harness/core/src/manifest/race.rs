@@ -2,7 +2,7 @@
 
 use toml::de::DeTable;
 
-use super::experiment::ExperimentDraft;
+use super::experiment::{ExperimentDraft, named};
 use super::keys::{ECONOMY, RACE};
 use super::reader::Node;
 use crate::model::{Economy, Race};
@@ -50,9 +50,7 @@ fn require_experiment(
     name: &str,
     axes: &[&str],
 ) {
-    let declared_axes = experiments
-        .iter()
-        .find(|draft| draft.spec.name == name)
+    let declared_axes = named(experiments, name)
         .map(|draft| draft.spec.axis_names())
         .unwrap_or_default();
     if !axes.iter().all(|axis| declared_axes.contains(axis)) {

@@ -17,8 +17,15 @@ pub(super) fn is_range(node: Node<'_>) -> bool {
     node.has("log") || node.has("linear")
 }
 
-/// Expands a range; `None` if it is invalid.
-pub(super) fn values(node: Node<'_>) -> Option<Vec<Value>> {
+/// Expands a range, or reads any other value with `list`; `None` if it is invalid.
+pub(super) fn values_or(
+    node: Node<'_>,
+    list: fn(Node<'_>) -> Option<Vec<Value>>,
+) -> Option<Vec<Value>> {
+    if !is_range(node) {
+        return list(node);
+    }
+
     let table = node.table(&RANGE)?;
     let mut numbers = match (table.get("log"), table.get("linear")) {
         (Some(limits), None) => logarithmic(&table, limits)?,
@@ -81,8 +88,9 @@ fn logarithmic(table: &Table<'_>, limits: Node<'_>) -> Option<Vec<f64>> {
 fn linear(table: &Table<'_>, limits: Node<'_>) -> Option<Vec<f64>> {
     let (low, high) = read_interval(limits)?;
     if let Some(node) = table.get("per-decade") {
-        let problem = Problem::new(node.key_span, "`per-decade` cannot be used with `linear`");
-        node.push(problem.note("give `points`, the total number of values"));
+        let note = "give `points`, the total number of values";
+        node.at_key()
+            .reject("`per-decade` cannot be used with `linear`", note);
         return None;
     }
     let Some(points) = table.get("points") else {

@@ -59,6 +59,24 @@ impl<'a> Node<'a> {
         self.push(Problem::new(self.span, message));
     }
 
+    /// Reports a problem with this value, and a note on what is expected.
+    pub(super) fn reject(&self, message: impl Into<String>, note: impl Into<String>) {
+        self.push(Problem::new(self.span, message).note(note));
+    }
+
+    /// Returns this node with its key as the location of problems.
+    pub(super) const fn at_key(self) -> Self {
+        Self {
+            span: self.key_span,
+            ..self
+        }
+    }
+
+    /// Pairs the values that were read from this array with their locations.
+    pub(super) fn zip<T>(self, values: &[T]) -> impl Iterator<Item = (&T, Self)> {
+        values.iter().zip((0..).map(move |index| self.nth(index)))
+    }
+
     /// Reports that this value has the wrong type.
     pub(super) fn mismatch(&self, wanted: &str) {
         let actual = match self.value {
@@ -258,6 +276,16 @@ impl<'a> Table<'a> {
         self.get(key)?.integer(min, max)
     }
 
+    /// Returns the items of a key that takes one value or an array.
+    pub(super) fn items(&self, key: &str) -> Vec<Node<'a>> {
+        self.get(key).map(Node::items).unwrap_or_default()
+    }
+
+    /// Reads one of a fixed set of words.
+    pub(super) fn word<T: Copy>(&self, key: &str, words: &[(&str, T)]) -> Option<T> {
+        self.get(key)?.word(words)
+    }
+
     /// Reads a boolean; false if absent.
     pub(super) fn flag(&self, key: &str) -> bool {
         self.get(key).and_then(Node::flag).unwrap_or(false)
@@ -327,9 +355,7 @@ pub(super) fn look_up<'a>(tables: &[Node<'a>], key: &str) -> Option<Node<'a>> {
 /// Reports those of `keys` that are present.
 pub(super) fn forbid(node: Node<'_>, keys: &[&str], reason: &str) {
     for key in keys.iter().filter(|key| node.has(key)) {
-        node.push(Problem::new(
-            node.child(key).key_span,
-            format!("`{key}` {reason}"),
-        ));
+        let location = node.child(key).at_key();
+        location.problem(format!("`{key}` {reason}"));
     }
 }

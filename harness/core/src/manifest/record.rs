@@ -2,7 +2,6 @@
 
 use super::keys::RECORD;
 use super::reader::{Node, Table};
-use crate::diagnostics::Problem;
 use crate::model::{Schedule, Spacing};
 
 /// The default axis for a run's last step.
@@ -12,16 +11,16 @@ const UNTIL: &str = "steps";
 pub(super) fn record(table: &Table<'_>, no_curves: bool) -> Option<Schedule> {
     let Some(node) = table.get("record") else {
         if !no_curves && let Some(metrics) = table.get("metrics") {
-            let problem = Problem::new(metrics.key_span, "`metrics` need a recording schedule");
             let note = "give `record = { per-decade = 10, until = \"axis of the last step\" }`";
-            table.node.push(problem.note(note));
+            let message = "`metrics` need a recording schedule";
+            metrics.at_key().reject(message, note);
         }
         return None;
     };
     if no_curves {
         if table.node.has("record") {
-            let problem = Problem::new(node.key_span, "`record` without `metrics`");
-            node.push(problem.note("scalars are recorded once and need no schedule"));
+            let note = "scalars are recorded once and need no schedule";
+            node.at_key().reject("`record` without `metrics`", note);
         }
         return None;
     }

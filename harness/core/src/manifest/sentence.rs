@@ -1,9 +1,8 @@
 //! Reads sentences with measured numbers in them.
 
 use super::reader::Node;
-use crate::diagnostics::Problem;
 use crate::model::sentence::parse;
-use crate::model::{Block, Sentence};
+use crate::model::{Block, Piece, Quantity, Sentence};
 
 /// The note shown for invalid braces.
 const NOTE: &str = "such as {C2.accuracy}, {C2.accuracy[data=iris]:%} or {rates/loss[method=gd]}; \
@@ -23,13 +22,9 @@ pub(super) fn one_line(node: Node<'_>) -> Option<String> {
 }
 
 fn parse_at(node: Node<'_>, text: &str) -> Option<Sentence> {
-    match parse(text) {
-        Ok(sentence) => Some(sentence),
-        Err(message) => {
-            node.push(Problem::new(node.span, message).note(NOTE));
-            None
-        }
-    }
+    parse(text)
+        .map_err(|message| node.reject(message, NOTE))
+        .ok()
 }
 
 /// Reads Markdown, and reports invalid references outside its fenced blocks.
@@ -39,6 +34,15 @@ pub(super) fn markdown(node: Node<'_>) -> Option<String> {
         parse_at(node, &passage);
     }
     Some(text.to_owned())
+}
+
+/// Returns whether `{}` is the only number of a sentence.
+pub(super) fn has_only_own_number(sentence: &Sentence) -> bool {
+    let numbers = sentence.0.iter().filter_map(|piece| match piece {
+        Piece::Number(shown) => Some(shown.quantity == Quantity::Own && shown.over.is_none()),
+        Piece::Words(_) => None,
+    });
+    numbers.eq([true])
 }
 
 #[cfg(test)]

@@ -2,9 +2,8 @@
 
 use super::answers::lead;
 use super::keys::STATEMENT;
-use super::reader::{Node, Table};
+use super::reader::Table;
 use super::sentence::{markdown, one_line, sentence};
-use crate::diagnostics::Problem;
 use crate::model::{Claim, Explanation, Sentence, Setting, Statement};
 
 const MAX_PSEUDOCODE_LINES: usize = 10;
@@ -22,16 +21,13 @@ pub(super) fn statements(file: &Table<'_>, claims: &[&Claim]) -> Vec<Statement> 
 fn statement(table: &Table<'_>) -> Statement {
     let claims = table.lines("claims");
     if claims.is_empty() != table.node.has("untested") {
-        let problem = Problem::new(
-            table.node.span,
-            "a statement needs either claims or a reason",
-        );
         let note = "give the `claims` that decide it, or `untested = \"reason\"`, but not both";
-        table.node.push(problem.note(note));
+        let message = "a statement needs either claims or a reason";
+        table.node.reject(message, note);
     }
 
     let settings = [Setting::Authors, Setting::Ours].map(|setting| (setting.name(), setting));
-    let setting = table.get("setting").and_then(|node| node.word(&settings));
+    let setting = table.word("setting", &settings);
     Statement {
         says: table.text("says").trim().to_owned(),
         is_central: table.flag("central"),
@@ -63,7 +59,7 @@ pub(super) fn explanation(paper: &Table<'_>) -> Explanation {
         location.problem("`pseudocode` is the code alone, without fences around it");
     }
 
-    let figures = paper.get("figures").map(Node::items).unwrap_or_default();
+    let figures = paper.items("figures");
     let prose = |key| paper.get(key).and_then(markdown).unwrap_or_default();
     let line = |key| paper.get(key).and_then(one_line).unwrap_or_default();
     Explanation {
@@ -86,9 +82,8 @@ pub(super) fn explanation(paper: &Table<'_>) -> Explanation {
 
 /// Reads texts that may refer to measured numbers. An invalid one becomes empty, which keeps the indices of the others.
 fn sentences(table: &Table<'_>, key: &str) -> Vec<Sentence> {
-    let items = table.get(key).map(Node::items).unwrap_or_default();
+    let items = table.items(key).into_iter();
     items
-        .into_iter()
         .map(|node| sentence(node).unwrap_or_default())
         .collect()
 }

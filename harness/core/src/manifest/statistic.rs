@@ -47,8 +47,8 @@ fn value(table: &Table<'_>, key: &'static str) -> Statistic {
         return bound;
     }
     if let Some(window) = table.get("window") {
-        let problem = Problem::new(window.key_span, "`window` without a bound");
-        window.push(problem.note("`at` says where a curve is read"));
+        let note = "`at` says where a curve is read";
+        window.at_key().reject("`window` without a bound", note);
     }
     Statistic::Value(reading(table, key))
 }
@@ -126,11 +126,8 @@ fn bound(table: &Table<'_>) -> Option<Statistic> {
     for other in others.into_iter().filter(|key| *key != bound.key) {
         if let Some(other) = table.get(other) {
             let message = format!("`{}` conflicts with a bound", other.key);
-            let problem = Problem::new(other.key_span, message);
-            other.push(problem.note(format!(
-                "`{}` names a metric, which is the bound",
-                bound.key
-            )));
+            let note = format!("`{}` names a metric, which is the bound", bound.key);
+            other.at_key().reject(message, note);
         }
     }
 
@@ -160,13 +157,14 @@ fn compare(
     if let Some(node) = table.get("against") {
         node.word(&[("best", ())])?;
         if !several {
-            let problem = Problem::new(node.key_span, "`against` needs several denominators");
-            node.push(problem.note("denominator = [{ … }, { … }]"));
+            let note = "denominator = [{ … }, { … }]";
+            node.at_key()
+                .reject("`against` needs several denominators", note);
             return None;
         }
     } else if several && let Some(node) = denominator {
-        let problem = Problem::new(node.span, "several denominators need `against`");
-        node.push(problem.note("give `against = \"best\"`"));
+        let note = "give `against = \"best\"`";
+        node.reject("several denominators need `against`", note);
         return None;
     }
     if several && denominators.as_ref().is_some_and(Vec::is_empty) {
@@ -187,8 +185,7 @@ fn compare(
 
 fn combine(table: &Table<'_>) -> Combine {
     table
-        .get("combine")
-        .and_then(|node| node.word(&COMBINATIONS))
+        .word("combine", &COMBINATIONS)
         .unwrap_or(Combine::Only)
 }
 
@@ -202,16 +199,14 @@ pub(super) fn at(node: Node<'_>) -> Option<At> {
     }
 
     let Some(entries) = node.value.as_table() else {
-        let problem = Problem::new(node.span, "`at` must be a word or a table with one key");
-        node.push(problem.note(NOTE));
+        node.reject("`at` must be a word or a table with one key", NOTE);
         return None;
     };
     let table = node.table(&AT)?;
     if entries.is_empty() {
-        node.push(Problem::new(node.span, "`at` must have one key").note(NOTE));
+        node.reject("`at` must have one key", NOTE);
     } else if entries.len() > 1 {
-        let problem = Problem::new(node.span, "`at` must have exactly one key");
-        node.push(problem.note(NOTE));
+        node.reject("`at` must have exactly one key", NOTE);
     }
 
     if let Some(fraction) = table.get("share") {
@@ -249,11 +244,8 @@ fn window(table: &Table<'_>) -> Option<(f64, f64)> {
     };
 
     if low > high {
-        let problem = Problem::new(
-            node.span,
-            format!("the window from {low} to {high} is empty"),
-        );
-        node.push(problem.note("give [low, high] with low not above high"));
+        let note = "give [low, high] with low not above high";
+        node.reject(format!("the window from {low} to {high} is empty"), note);
         return None;
     }
     Some((low, high))
@@ -268,8 +260,8 @@ fn slope(table: &Table<'_>) -> Statistic {
         for key in ["against", "window"] {
             if let Some(node) = table.get(key) {
                 let message = format!("`{key}` conflicts with `over`");
-                let problem = Problem::new(node.key_span, message);
-                node.push(problem.note("a slope is taken over the steps of a run or over an axis"));
+                let note = "a slope is taken over the steps of a run or over an axis";
+                node.at_key().reject(message, note);
             }
         }
         return Statistic::SlopeOverAxis {
@@ -281,8 +273,8 @@ fn slope(table: &Table<'_>) -> Statistic {
     }
 
     if let Some(node) = table.get("at") {
-        let problem = Problem::new(node.key_span, "`at` without `over`");
-        node.push(problem.note("the slope over the steps of a run reads them all; see `window`"));
+        let note = "the slope over the steps of a run reads them all; see `window`";
+        node.at_key().reject("`at` without `over`", note);
     }
 
     let against = table.get("against").and_then(Node::name);
@@ -305,7 +297,7 @@ fn trend(table: &Table<'_>, key: &'static str, increasing: bool) -> Option<Stati
     if over.is_some() == points.is_some() {
         let message = "a trend needs exactly one of `points` and `over`";
         let note = "points = [0.1, 1.0] reads one run at fractions of its last step; over = \"n\" compares runs";
-        node.push(Problem::new(node.span, message).note(note));
+        node.reject(message, note);
         return None;
     }
 

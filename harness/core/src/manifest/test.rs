@@ -2,13 +2,12 @@
 
 use super::axes;
 use super::criterion;
-use super::experiment::ExperimentDraft;
+use super::experiment::{ExperimentDraft, named};
 use super::keys::STATISTICS;
 use super::reader::{Node, Table, look_up};
-use super::sentence::sentence;
+use super::sentence::{has_only_own_number, sentence};
 use super::statistic;
-use crate::diagnostics::Problem;
-use crate::model::{Criterion, Estimand, Piece, Quantity, Selection, Sentence, Statistic, Test};
+use crate::model::{Criterion, Estimand, Quantity, Selection, Sentence, Statistic, Test};
 
 /// A test with its source nodes, and whether its selection was read without problems.
 pub(super) struct TestDraft<'a> {
@@ -54,21 +53,19 @@ pub(super) fn test<'a>(
 
     let experiment = look_up(&[node, claim], "experiment");
     if experiment.is_none() {
-        let problem = Problem::new(node.span, "the test needs an experiment");
-        node.push(problem.note("give `experiment` here or in the [[claim]]"));
+        let note = "give `experiment` here or in the [[claim]]";
+        node.reject("the test needs an experiment", note);
     }
     let experiment = experiment.and_then(Node::name).unwrap_or_default();
 
     let estimand = look_up(&layers, "estimand");
     if estimand.is_none() {
-        let problem = Problem::new(node.span, "the test needs an estimand");
-        node.push(problem.note("give `estimand` here, in the [[claim]] or in [defaults]"));
+        let note = "give `estimand` here, in the [[claim]] or in [defaults]";
+        node.reject("the test needs an estimand", note);
     }
 
     let key = statistic_key(table);
-    let draft = experiments
-        .iter()
-        .find(|draft| draft.spec.name == experiment);
+    let draft = named(experiments, experiment);
     let ((select, each), selection_valid) = node.problems.track(|| selection(node, claim));
     let (statistic, statistic_valid) = node
         .problems
@@ -132,13 +129,9 @@ fn selection<'a>(test: Node<'a>, claim: Node<'a>) -> (Selection, Vec<String>) {
 /// Reads `measured`, the phrase that presents the test's estimate.
 fn measured(node: Node<'_>) -> Option<Sentence> {
     let sentence = sentence(node)?.with_references(|quantity| *quantity == Quantity::Own);
-    let numbers = sentence.0.iter().filter_map(|piece| match piece {
-        Piece::Number(number) => Some((&number.quantity, &number.over)),
-        Piece::Words(_) => None,
-    });
-    if !matches!(numbers.collect::<Vec<_>>()[..], [(Quantity::Own, None)]) {
-        let problem = Problem::new(node.span, "`measured` has one number, the test's own");
-        node.push(problem.note("written `{}`, `{:%}` or `{:more|fewer}`"));
+    if !has_only_own_number(&sentence) {
+        let note = "written `{}`, `{:%}` or `{:more|fewer}`";
+        node.reject("`measured` has one number, the test's own", note);
     }
     Some(sentence)
 }
@@ -152,8 +145,8 @@ fn statistic_key(table: &Table<'_>) -> Option<&'static str> {
     for other in table.form.keys {
         if node.has(other.name) && !other.with.is_empty() && !other.with.contains(&key) {
             let message = format!("`{}` cannot be used with `{key}`", other.name);
-            let problem = Problem::new(node.child(other.name).key_span, message);
-            node.push(problem.note(format!("it goes with: {}", other.with.join(", "))));
+            let location = node.child(other.name).at_key();
+            location.reject(message, format!("it goes with: {}", other.with.join(", ")));
         }
     }
     Some(key)

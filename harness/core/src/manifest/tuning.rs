@@ -2,7 +2,7 @@
 
 use super::metrics::Directions;
 use super::reader::{Node, Table};
-use crate::diagnostics::{Problem, list};
+use crate::diagnostics::list;
 use crate::model::{ExperimentSpec, TuningDefaults, TuningSpec};
 use crate::size::Size;
 
@@ -50,7 +50,7 @@ pub(super) fn read(
         if table.get("tune-on").is_none() {
             let message = "`tune` needs `tune-on`, the metric that decides";
             let note = format!("allowed: {}", list(&metric_names(spec)));
-            node.push(Problem::new(node.span, message).note(note));
+            node.reject(message, note);
         }
         return None;
     };
@@ -58,7 +58,7 @@ pub(super) fn read(
         let location = table.get("tune-on").unwrap_or(node);
         let message =
             format!("`tune` needs to know whether a higher or a lower `{metric}` is better");
-        location.push(Problem::new(location.span, message).note(remedy));
+        location.reject(message, remedy);
     }
     Some(tuning(spec, axes, metric))
 }
@@ -73,7 +73,7 @@ pub(super) fn check_axes(experiment: Node<'_>, spec: &ExperimentSpec) -> bool {
         if Size::ALL.iter().all(is_single) {
             let message = format!("axis `{axis}` has a single value, so there is nothing to tune");
             let note = "give it several values, name another axis, or write `tune = []`";
-            item.push(Problem::new(item.span, message).note(note));
+            item.reject(message, note);
             is_valid = false;
         }
     }

@@ -48,18 +48,14 @@ impl<'a> Node<'a> {
     fn bad_name(self, text: &str) {
         let message = format!("`{text}` is not a name");
         let note = "names are lower-case letters, digits and hyphens, and begin with a letter";
-        self.push(Problem::new(self.span, message).note(note));
+        self.reject(message, note);
     }
 
     /// Returns whether this entry's key is a valid name, and reports it if not.
     pub(super) fn key_is_name(self) -> bool {
         let is_valid = is_name(self.key);
         if !is_valid {
-            Self {
-                span: self.key_span,
-                ..self
-            }
-            .bad_name(self.key);
+            self.at_key().bad_name(self.key);
         }
         is_valid
     }
@@ -152,7 +148,7 @@ impl<'a> Node<'a> {
         match self.axis_value() {
             Ok(value) => return Some(value),
             Err((message, "")) => self.problem(message),
-            Err((message, note)) => self.push(Problem::new(self.span, message).note(note)),
+            Err((message, note)) => self.reject(message, note),
         }
         None
     }

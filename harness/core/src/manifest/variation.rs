@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use super::rules::selection;
 use crate::axes::Axes;
 use crate::claims::{Group, groups};
 use crate::diagnostics::list;
@@ -180,13 +181,8 @@ pub fn pooled(points: &[Axes], figure: &Figure) -> BTreeSet<String> {
         distinguishing.push(axis);
     }
 
-    let mut lines: BTreeMap<Axes, Vec<&Axes>> = BTreeMap::new();
-    for point in points.iter().filter(|point| figure.select.takes(point)) {
-        let line = point.only(distinguishing.iter().copied());
-        lines.entry(line).or_default().push(point);
-    }
-
-    lines
+    let drawn = points.iter().filter(|point| figure.select.takes(point));
+    selection::groups(drawn, &distinguishing)
         .into_values()
         .flat_map(|points| varying_axes(points.into_iter()))
         .collect()

@@ -43,15 +43,14 @@ pub(super) fn check(draft: &Draft<'_>, grids: &Grids) {
         let location = draft.node.child("published").nth(index).child("ours");
         let sentence = resolved(draft, &row.ours);
         if !sentence.0.is_empty() && sentence.quantities().next().is_none() {
-            let problem = Problem::new(location.span, "`ours` refers to no measurement");
-            location
-                .push(problem.note("name a measured number in braces, such as {C1.accuracy:%}"));
+            let note = "name a measured number in braces, such as {C1.accuracy:%}";
+            location.reject("`ours` refers to no measurement", note);
         }
         check_references(draft, grids, &sentence, location);
     }
 
-    for (index, (experiment, id)) in draft.manifest.paper.explanation.figures.iter().enumerate() {
-        let location = paper.child("figures").nth(index);
+    let figures = &draft.manifest.paper.explanation.figures;
+    for ((experiment, id), location) in paper.child("figures").zip(figures) {
         check_figure(draft, grids, experiment, id, location);
     }
     if let Some((experiment, id)) = &draft.manifest.paper.lead {
@@ -87,8 +86,8 @@ fn check_placements(draft: &Draft<'_>, paper: Node<'_>) {
                 let problem = Problem::new(location.span, message).note(note);
                 location.push(problem.suggest(name, figures.iter().map(String::as_str)));
             } else if placed.contains(&placement) {
-                let problem = Problem::new(location.span, format!("`{line}` appears twice"));
-                location.push(problem.note("keep only one in `why` and `discussion`"));
+                let note = "keep only one in `why` and `discussion`";
+                location.reject(format!("`{line}` appears twice"), note);
             }
             placed.push(placement);
         }
@@ -96,9 +95,7 @@ fn check_placements(draft: &Draft<'_>, paper: Node<'_>) {
 }
 
 fn check_answer(draft: &Draft<'_>, grids: &Grids, answer: &Answer, node: Node<'_>) {
-    for (index, id) in answer.claims.iter().enumerate() {
-        find_claim(draft, id, node.child("claims").nth(index));
-    }
+    super::coverage::claims(draft, &answer.claims, node.child("claims"));
     check_sentences(draft, grids, &answer.says, node.child("says"));
 }
 
@@ -144,7 +141,7 @@ fn check_passage(draft: &Draft<'_>, grids: &Grids, passage: &Sentence, location:
                 if draft.manifest.paper.confirmation_seed.is_none() || !is_deciding {
                     let message = format!("claim `{claim}` has no second run");
                     let note = "`confirmation-seed` repeats only the claims of the statements";
-                    location.push(Problem::new(location.span, message).note(note));
+                    location.reject(message, note);
                 }
             }
             Some((OtherRun::HeldOut(name), group)) => {
@@ -156,7 +153,7 @@ fn check_passage(draft: &Draft<'_>, grids: &Grids, passage: &Sentence, location:
                 } else if !group.is_empty() {
                     let message = "a held-out problem is quoted by its worst group";
                     let note = format!("remove `{group}` from the brackets");
-                    location.push(Problem::new(location.span, message).note(note));
+                    location.reject(message, note);
                 }
             }
         }
@@ -164,7 +161,7 @@ fn check_passage(draft: &Draft<'_>, grids: &Grids, passage: &Sentence, location:
 }
 
 /// Returns the claim with this id, or reports that it is unknown.
-fn find_claim<'a>(
+pub(super) fn find_claim<'a>(
     draft: &'a Draft<'a>,
     id: &str,
     location: Node<'_>,
@@ -181,8 +178,8 @@ fn check_quantity(draft: &Draft<'_>, grids: &Grids, quantity: &Quantity, locatio
     match quantity {
         Quantity::One => {}
         Quantity::Own => {
-            let problem = Problem::new(location.span, "`{}` names no number");
-            location.push(problem.note("only `measured` of a test has a number of its own"));
+            let note = "only `measured` of a test has a number of its own";
+            location.reject("`{}` names no number", note);
         }
         Quantity::Estimate { claim, test, group } => {
             check_estimate(draft, grids, claim, test, group, location);
@@ -224,11 +221,8 @@ fn check_estimate(
     let each = &test.test.each;
     let description = format!("test `{name}` of claim `{id}`");
     if let Some(other) = group.names().find(|axis| !each.iter().any(|e| e == axis)) {
-        let problem = Problem::new(
-            location.span,
-            format!("{description} has no groups by `{other}`"),
-        );
-        location.push(problem.note(format!("its groups are by: {}", list(each))));
+        let note = format!("its groups are by: {}", list(each));
+        location.reject(format!("{description} has no groups by `{other}`"), note);
         return;
     }
 
@@ -285,9 +279,9 @@ fn check_last_value(subject: Subject<'_>, name: &str, point: &Axes, location: No
     }
 
     let ((), is_valid) = location.problems.track(|| {
-        metric(subject, name, Use::Any, location, location.span);
+        metric(subject, name, Use::Any, location);
         for other in point.names() {
-            axis(subject, other, location, location.span);
+            axis(subject, other, location);
         }
     });
     if !is_valid {
@@ -301,8 +295,8 @@ fn check_last_value(subject: Subject<'_>, name: &str, point: &Axes, location: No
         .collect();
     if tables.is_empty() {
         let message = format!("no table of experiment `{}` shows `{name}`", spec.name);
-        let problem = Problem::new(location.span, message);
-        location.push(problem.note("pages are made from tables: name it in the `metrics` of one"));
+        let note = "pages are made from tables: name it in the `metrics` of one";
+        location.reject(message, note);
         return;
     }
 
@@ -339,7 +333,7 @@ fn check_tuned_value(
             let message = format!("{description} is tabulated only at the tuned `{axis}`");
             let note =
                 format!("remove `{axis}` from the brackets, or name it in a table's `where`");
-            return location.push(Problem::new(location.span, message).note(note));
+            return location.reject(message, note);
         }
         for (size, points) in subject.selected(&table.select) {
             rows.entry(size)
@@ -347,13 +341,8 @@ fn check_tuned_value(
                 .extend(points.iter().map(|point| point.without(&free)));
         }
     }
-    check_unique_match(
-        &Vec::from_iter(rows),
-        point,
-        &description,
-        "values",
-        location,
-    );
+    let rows = Vec::from_iter(rows);
+    check_unique_match(&rows, point, &description, "values", location);
 }
 
 /// Reports axis values that match nothing, or more than one item at some size.
@@ -427,9 +416,11 @@ fn check_figure(draft: &Draft<'_>, grids: &Grids, experiment: &str, id: &str, lo
             "the legend of the lead figure has {max} entries at {}",
             size_list(&sizes)
         );
-        let problem = Problem::new(location.span, message);
         let note = "narrow its `where`, or give the answer a figure of its own";
-        location.push(problem.note(format!("allowed: up to {MAX_LEGEND_ENTRIES}; {note}")));
+        location.reject(
+            message,
+            format!("allowed: up to {MAX_LEGEND_ENTRIES}; {note}"),
+        );
     }
 }
 

@@ -79,8 +79,7 @@ fn check_set(item: &ControlDraft<'_>, affected: &[Affected<'_>]) {
             .any(|subject| subject.draft.spec.schedule_axis() == Some(name));
         if is_last_step && !recorded::is_step(value) {
             let message = format!("axis `{name}` sets the last step");
-            let problem = Problem::new(entry.span, message);
-            entry.push(problem.note("allowed: positive integers"));
+            entry.reject(message, "allowed: positive integers");
         }
     }
 }
@@ -150,6 +149,6 @@ fn check_changes_cells(item: &ControlDraft<'_>, affected: &[Affected<'_>]) {
         let message = format!("the control changes nothing at {}", size_list(&same));
         let note =
             "the cells that the claim reads have these values already, or `where` leaves none";
-        location.push(Problem::new(location.span, message).note(note));
+        location.reject(message, note);
     }
 }

@@ -1,5 +1,6 @@
 //! Validates the claim ids in `[[coverage]]` and `[[deviation]]`.
 
+use super::answers::find_claim;
 use super::unique;
 use crate::manifest::paper::Draft;
 use crate::manifest::reader::Node;
@@ -18,22 +19,14 @@ pub(super) fn check(draft: &Draft<'_>) {
 
     for (deviation, node) in &draft.deviations {
         let locations = node.child("claims");
-        let ids = deviation
-            .claims
-            .iter()
-            .enumerate()
-            .map(|(index, id)| (id.as_str(), locations.nth(index)));
-        unique("claim", ids);
+        unique("claim", locations.zip(&deviation.claims));
         claims(draft, &deviation.claims, locations);
     }
 }
 
 /// Reports unknown claim ids.
 pub(super) fn claims(draft: &Draft<'_>, named: &[String], locations: Node<'_>) {
-    for (index, id) in named.iter().enumerate() {
-        if !draft.claims.iter().any(|claim| claim.claim.id == *id) {
-            let known = draft.claims.iter().map(|claim| claim.claim.id.as_str());
-            locations.nth(index).unknown("claim", id, known);
-        }
+    for (id, location) in locations.zip(named) {
+        find_claim(draft, id, location);
     }
 }

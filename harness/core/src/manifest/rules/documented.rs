@@ -1,6 +1,5 @@
 //! Keys that are optional in a user's manifest but required of a published reproduction.
 
-use crate::diagnostics::Problem;
 use crate::manifest::paper::Draft;
 use crate::manifest::reader::Node;
 
@@ -22,8 +21,8 @@ pub(in crate::manifest) fn documented(draft: &Draft<'_>) {
         }
         require(node, "[[claim]]", &["tolerance"]);
         if claim.controls.is_empty() && !node.has("uncontrolled") {
-            let problem = Problem::new(node.span, "the claim has no control");
-            node.push(problem.note("give `controls = [{ … }]`, or `uncontrolled = \"reason\"`"));
+            let note = "give `controls = [{ … }]`, or `uncontrolled = \"reason\"`";
+            node.reject("the claim has no control", note);
         }
     }
 }

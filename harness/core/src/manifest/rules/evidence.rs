@@ -27,12 +27,8 @@ fn check_coverage(draft: &Draft<'_>, claim: &ClaimDraft<'_>) {
         .any(|(covered, _)| covered.claims.contains(id));
     if claim.claim.kind == Kind::Headline && !is_covering {
         let location = claim.node.child("id");
-        let problem = Problem::new(
-            location.span,
-            format!("main claim `{id}` covers no sentence"),
-        );
         let note = "name it in the `claims` of a [[coverage]], or give it another `kind`";
-        location.push(problem.note(note));
+        location.reject(format!("main claim `{id}` covers no sentence"), note);
     }
 }
 

@@ -2,7 +2,6 @@
 
 use super::grids::{Grids, Subject, size_list};
 use super::{figure, recorded, selection, unique};
-use crate::diagnostics::Problem;
 use crate::manifest::paper::Draft;
 use crate::seeds::Scope;
 use crate::size::Size;
@@ -15,25 +14,19 @@ pub(super) fn check(draft: &Draft<'_>, grids: &Grids, subject: Subject<'_>) {
     check_last_step(subject);
 
     let figures = subject.draft.locate("figures");
-    let ids = spec
-        .figures
-        .iter()
-        .enumerate()
-        .map(|(index, figure)| (figure.id.as_str(), figures.nth(index).child("id")));
+    let ids = figures.zip(&spec.figures);
+    let ids = ids.map(|(item, node)| (&item.id, node.child("id")));
     unique("figure", ids);
-    for (index, item) in spec.figures.iter().enumerate() {
-        figure::figure(draft, grids, subject, item, figures.nth(index));
+    for (item, node) in figures.zip(&spec.figures) {
+        figure::figure(draft, grids, subject, item, node);
     }
 
     let tables = subject.draft.locate("tables");
-    let ids = spec
-        .tables
-        .iter()
-        .enumerate()
-        .map(|(index, table)| (table.id.as_str(), tables.nth(index).child("id")));
+    let ids = tables.zip(&spec.tables);
+    let ids = ids.map(|(item, node)| (&item.id, node.child("id")));
     unique("table", ids);
-    for (index, item) in spec.tables.iter().enumerate() {
-        figure::table(subject, item, tables.nth(index));
+    for (item, node) in tables.zip(&spec.tables) {
+        figure::table(subject, item, node);
     }
 }
 
@@ -44,18 +37,13 @@ fn check_streams(subject: Subject<'_>) {
         let Scope::Axes(names) = scope else { continue };
         let locations = subject.draft.locate("streams").child(label);
         selection::axes(subject, names, locations);
-        let axes = names
-            .iter()
-            .enumerate()
-            .map(|(index, name)| (name.as_str(), locations.nth(index)));
-        unique("axis", axes);
+        unique("axis", locations.zip(names));
 
-        for (index, name) in names.iter().enumerate() {
+        for (name, location) in locations.zip(names) {
             if spec.paired.contains(name) {
-                let location = locations.nth(index);
                 let message = format!("stream `{label}` varies with the paired axis `{name}`");
                 let note = "the values of a paired axis must share their random numbers";
-                location.push(Problem::new(location.span, message).note(note));
+                location.reject(message, note);
             }
         }
     }
@@ -66,7 +54,7 @@ fn check_last_step(subject: Subject<'_>) {
     let spec = &subject.draft.spec;
     let Some(schedule) = &spec.record else { return };
     let location = subject.draft.locate("record").child("until");
-    if !selection::axis(subject, &schedule.until, location, location.span) {
+    if !selection::axis(subject, &schedule.until, location) {
         return;
     }
 
@@ -79,7 +67,7 @@ fn check_last_step(subject: Subject<'_>) {
                 size_list(&[size])
             );
             let note = "this axis sets the last step; allowed: positive integers";
-            location.push(Problem::new(location.span, message).note(note));
+            location.reject(message, note);
             return;
         }
     }

@@ -5,7 +5,6 @@ use std::collections::BTreeSet;
 use super::grids::{Grids, Subject};
 use super::metric::{Use, metric};
 use super::selection::{self, AmbiguousCells};
-use crate::diagnostics::Problem;
 use crate::manifest::paper::Draft;
 use crate::manifest::reader::Node;
 use crate::model::{Figure, FigureX, TableSpec};
@@ -43,19 +42,17 @@ pub(super) fn figure(
         .chain(&figure.panels)
         .any(|name| name == EXPERIMENT);
     if !figure.with.is_empty() && !separates_experiments {
-        let problem = Problem::new(location.span, "the experiments are drawn as one");
-        node.push(problem.note("name `experiment` in `series` or `panels`"));
+        let note = "name `experiment` in `series` or `panels`";
+        location.reject("the experiments are drawn as one", note);
     }
 
-    for (index, name) in figure.with.iter().enumerate() {
+    for (name, location) in location.zip(&figure.with) {
         match draft.experiment(name) {
             Some(other) if *name != subject.draft.spec.name => {
                 check_against_experiment(grids.subject(other), figure, node, &[]);
             }
-            Some(_) => location
-                .nth(index)
-                .problem("the figure draws its own experiment anyway"),
-            None => super::unknown_experiment(draft, name, location.nth(index)),
+            Some(_) => location.problem("the figure draws its own experiment anyway"),
+            None => super::unknown_experiment(draft, name, location),
         }
     }
 }
@@ -104,9 +101,9 @@ fn check_against_experiment(
     let ((), x_valid) = node.problems.track(|| match &figure.x {
         FigureX::Step => {}
         FigureX::Metric(_) if is_over_scalar => {}
-        FigureX::Metric(name) => metric(subject, name, Use::Abscissa, x, x.span),
+        FigureX::Metric(name) => metric(subject, name, Use::Abscissa, x),
         FigureX::Axis(name) => {
-            if selection::axis(subject, name, x, x.span) {
+            if selection::axis(subject, name, x) {
                 selection::numeric(subject, name, figure.x_log, x);
             }
         }
@@ -119,10 +116,10 @@ fn check_against_experiment(
         _ => Use::Any,
     };
     let y = node.child("y");
-    metric(subject, &figure.y, usage, y, y.span);
+    metric(subject, &figure.y, usage, y);
     for overlay in &figure.overlays {
         let entry = node.child("overlays").child(&overlay.metric);
-        metric(subject, &overlay.metric, usage, entry, entry.key_span);
+        metric(subject, &overlay.metric, usage, entry.at_key());
     }
 
     // These axes must distinguish all selected cells.
@@ -154,14 +151,14 @@ fn check_against_experiment(
         && !(is_over_scalar && ambiguous.free.len() == 1)
     {
         let remedy = "name them in `series` or `panels`, or fix them in `where`";
-        ambiguous.report(node, node.span, "the figure draws", remedy);
+        ambiguous.report(node, "the figure draws", remedy);
     }
 }
 
 /// Checks an axis of `series` or `panels`.
 fn check_grouping_axis(subject: Subject<'_>, figure: &Figure, name: &str, location: Node<'_>) {
     if figure.with.is_empty() || name != EXPERIMENT {
-        selection::axis(subject, name, location, location.span);
+        selection::axis(subject, name, location);
     }
 }
 
@@ -170,17 +167,15 @@ fn report_duplicate_axes(by: &[&str], node: Node<'_>) {
     for (index, name) in by.iter().enumerate() {
         if by[..index].contains(name) {
             let message = format!("the figure shows axis `{name}` in two ways");
-            let problem = Problem::new(node.span, message);
-            node.push(problem.note("an axis is one of `x`, `series` and `panels`"));
+            node.reject(message, "an axis is one of `x`, `series` and `panels`");
         }
     }
 }
 
 /// Checks one table.
 pub(super) fn table(subject: Subject<'_>, table: &TableSpec, node: Node<'_>) {
-    for (index, name) in table.metrics.iter().enumerate() {
-        let location = node.child("metrics").nth(index);
-        metric(subject, name, Use::Any, location, location.span);
+    for (name, location) in node.child("metrics").zip(&table.metrics) {
+        metric(subject, name, Use::Any, location);
     }
     selection::selection(subject, &table.select, &[node.child("where")], node);
 }

@@ -1,7 +1,7 @@
 //! Checks that metrics are declared, and used as the right kind (curve or scalar).
 
 use super::grids::Subject;
-use crate::diagnostics::{Problem, Span, list};
+use crate::diagnostics::{Problem, list};
 use crate::manifest::reader::Node;
 use crate::model::ENDED;
 
@@ -19,7 +19,7 @@ pub(super) enum Use {
 }
 
 /// Reports a metric that is undeclared, or declared as another kind than it is read.
-pub(super) fn metric(subject: Subject<'_>, name: &str, usage: Use, location: Node<'_>, span: Span) {
+pub(super) fn metric(subject: Subject<'_>, name: &str, usage: Use, location: Node<'_>) {
     let spec = &subject.draft.spec;
     let is_outcome = name.starts_with(ENDED);
     if name.is_empty() || (is_outcome && usage == Use::Any) || !subject.draft.metrics_valid {
@@ -46,16 +46,15 @@ pub(super) fn metric(subject: Subject<'_>, name: &str, usage: Use, location: Nod
             Use::Scalar => ("over steps", "once"),
             _ => ("once", "over steps"),
         };
-        let problem = Problem::new(
-            span,
+        location.reject(
             format!("`{name}` is recorded {actual}, not {expected}"),
+            format!("recorded {expected}: {}", list(&allowed)),
         );
-        location.push(problem.note(format!("recorded {expected}: {}", list(&allowed))));
         return;
     }
 
     let message = format!("experiment `{}` records no metric `{name}`", spec.name);
-    location.push(Problem::new(span, message).suggest(name, allowed));
+    location.push(Problem::new(location.span, message).suggest(name, allowed));
 }
 
 /// Returns whether the metric is a scalar or an outcome.

@@ -12,7 +12,7 @@ mod metric;
 mod on_request;
 mod recorded;
 mod refutable;
-mod selection;
+pub(super) mod selection;
 mod statements;
 mod test;
 mod texts;
@@ -100,7 +100,11 @@ fn unknown_experiment(draft: &Draft<'_>, name: &str, location: Node<'_>) {
 }
 
 /// Reports duplicate names. Empty names were reported earlier.
-fn unique<'a>(what: &str, names: impl Iterator<Item = (&'a str, Node<'a>)>) {
+fn unique<'a, S: AsRef<str> + ?Sized + 'a>(
+    what: &str,
+    names: impl Iterator<Item = (&'a S, Node<'a>)>,
+) {
+    let names = names.map(|(name, location)| (name.as_ref(), location));
     let mut seen: BTreeMap<&str, Node<'_>> = BTreeMap::new();
     for (name, location) in names.filter(|(name, _)| !name.is_empty()) {
         if let Some(first) = seen.get(name) {

@@ -20,8 +20,7 @@ pub(super) fn schedule(subject: Subject<'_>, schedule: &Schedule, location: Node
     for (size, last_steps) in last_steps(subject, schedule, &Selection::default()) {
         if let Some(count) = last_steps.last().and_then(|last| too_many(schedule, *last)) {
             let message = format!("a run records {count} steps at {}", size_list(&[size]));
-            let problem = Problem::new(location.span, message);
-            location.push(problem.note(format!("allowed: up to {MAX_STEPS}")));
+            location.reject(message, format!("allowed: up to {MAX_STEPS}"));
             return;
         }
     }
@@ -123,10 +122,10 @@ pub(super) fn window(
             window.1,
             size_list(&sizes)
         );
-        let problem = Problem::new(location.span, message);
-        location.push(problem.note(format!(
-            "needed: {needed}; make `record` denser, run longer, or widen the window"
-        )));
+        location.reject(
+            message,
+            format!("needed: {needed}; make `record` denser, run longer, or widen the window"),
+        );
     }
 }
 

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::grids::{Subject, size_list};
 use crate::axes::Axes;
-use crate::diagnostics::{Problem, Span, list};
+use crate::diagnostics::{Problem, list};
 use crate::manifest::reader::Node;
 use crate::manifest::variation::varying_axes;
 use crate::model::{Choice, Selection};
@@ -12,7 +12,7 @@ use crate::size::Size;
 use crate::value::Value;
 
 /// Returns whether the experiment has an axis, and reports it if not. An empty name was reported earlier.
-pub(super) fn axis(subject: Subject<'_>, name: &str, location: Node<'_>, span: Span) -> bool {
+pub(super) fn axis(subject: Subject<'_>, name: &str, location: Node<'_>) -> bool {
     if name.is_empty() {
         return false;
     }
@@ -23,16 +23,15 @@ pub(super) fn axis(subject: Subject<'_>, name: &str, location: Node<'_>, span: S
     if subject.draft.grid_valid {
         let spec = &subject.draft.spec;
         let message = format!("experiment `{}` has no axis `{name}`", spec.name);
-        location.push(Problem::new(span, message).suggest(name, spec.axis_names()));
+        location.push(Problem::new(location.span, message).suggest(name, spec.axis_names()));
     }
     false
 }
 
 /// Reports the axes of a list that the experiment does not have.
 pub(super) fn axes(subject: Subject<'_>, names: &[String], location: Node<'_>) {
-    for (index, name) in names.iter().enumerate() {
-        let location = location.nth(index);
-        axis(subject, name, location, location.span);
+    for (name, location) in location.zip(names) {
+        axis(subject, name, location);
     }
 }
 
@@ -54,8 +53,7 @@ pub(super) fn value(subject: Subject<'_>, name: &str, value: &Value, location: N
     let mut message = format!("axis `{name}` has no value `{value}`");
     if missing.len() < Size::ALL.len() {
         message = format!("{message} at {}", size_list(&missing));
-        let problem = Problem::new(location.span, message);
-        location.push(problem.note(format!("it has: {}", by_size(subject, name))));
+        location.reject(message, format!("it has: {}", by_size(subject, name)));
         return;
     }
 
@@ -90,7 +88,7 @@ pub(super) fn selection(
         for (name, choice) in &select.0 {
             let location = locations.iter().find(|location| location.has(name));
             let entry = location.map_or(item, |location| location.child(name));
-            if !axis(subject, name, entry, entry.key_span) {
+            if !axis(subject, name, entry.at_key()) {
                 continue;
             }
             match choice {
@@ -116,13 +114,13 @@ pub(super) fn selection(
         let message = format!("`where` selects no cells at {}", size_list(&empty));
         let note = "no case of the experiment has such values together";
         let location = locations.first().copied().unwrap_or(item);
-        location.push(Problem::new(location.span, message).note(note));
+        location.reject(message, note);
     }
     empty.is_empty()
 }
 
 /// Groups points by the values of some axes.
-pub(super) fn groups<'a>(
+pub(in crate::manifest) fn groups<'a>(
     points: impl IntoIterator<Item = &'a Axes>,
     by: &[&str],
 ) -> BTreeMap<Axes, Vec<&'a Axes>> {
@@ -171,14 +169,15 @@ impl AmbiguousCells {
     }
 
     /// Reports the ambiguity. `what` names the reader of the cells, and `remedy` says how to distinguish them.
-    pub(super) fn report(&self, location: Node<'_>, span: Span, what: &str, remedy: &str) {
+    pub(super) fn report(&self, location: Node<'_>, what: &str, remedy: &str) {
         let message = format!(
             "{what} {} cells as one at {}",
             self.count,
             size_list(&self.sizes)
         );
         let free: Vec<String> = self.free.iter().map(|name| format!("`{name}`")).collect();
-        let problem = Problem::new(span, message).note(format!("axes left free: {}", list(&free)));
+        let problem =
+            Problem::new(location.span, message).note(format!("axes left free: {}", list(&free)));
         location.push(problem.note(remedy));
     }
 }

@@ -3,7 +3,6 @@
 use std::collections::BTreeSet;
 
 use super::coverage::claims;
-use crate::diagnostics::Problem;
 use crate::manifest::paper::Draft;
 use crate::manifest::reader::forbid;
 use crate::seeds::ROOT_SEED;
@@ -12,12 +11,12 @@ use crate::seeds::ROOT_SEED;
 pub(super) fn check(draft: &Draft<'_>) {
     let statements = &draft.manifest.statements;
     let nodes = draft.node.child("statement");
-    for (index, statement) in statements.iter().enumerate() {
-        claims(draft, &statement.claims, nodes.nth(index).child("claims"));
+    for (statement, node) in nodes.zip(statements) {
+        claims(draft, &statement.claims, node.child("claims"));
         let deciding = statement.lineages().concat();
         for id in &statement.authors_claims {
             if !deciding.contains(&id.as_str()) {
-                let location = nodes.nth(index).child("authors-claims");
+                let location = node.child("authors-claims");
                 location.problem(format!(
                     "`{id}` does not decide this statement; name one of its `claims`"
                 ));
@@ -27,11 +26,10 @@ pub(super) fn check(draft: &Draft<'_>) {
 
     let central = statements.iter().filter(|one| one.is_central).count();
     if !statements.is_empty() && central != 1 {
-        let problem = Problem::new(
-            nodes.nth(0).span,
-            format!("{central} statements are central"),
-        );
-        nodes.push(problem.note("give `central = true` to exactly one"));
+        let note = "give `central = true` to exactly one";
+        nodes
+            .nth(0)
+            .reject(format!("{central} statements are central"), note);
     }
 
     // An extension file removes the statements from the manifest, so ask the file.
@@ -71,8 +69,8 @@ fn check_successors(draft: &Draft<'_>) {
                 .claim(newest)
                 .is_some_and(|newest| newest.superseded_by.as_ref() == Some(id))
         {
-            let problem = Problem::new(location.span, format!("claim `{id}` is its own successor"));
-            location.push(problem.note("remove `superseded-by` from the newest claim"));
+            let note = "remove `superseded-by` from the newest claim";
+            location.reject(format!("claim `{id}` is its own successor"), note);
         }
     }
 }
@@ -93,13 +91,8 @@ fn check_failed_claims(draft: &Draft<'_>) {
         let decides = draft.lineage(id).iter().any(|id| deciding.contains(id));
         if claim.claim.reclassified.is_some() && !has_reason && !decides {
             let location = claim.node.child("reclassified");
-            let problem = Problem::new(
-                location.span,
-                format!("failed claim `{id}` is in no statement"),
-            );
-            location.push(problem.note(
-                "add it to the `claims` of a [[statement]], or give `withdrawn` if its run was invalid",
-            ));
+            let note = "add it to the `claims` of a [[statement]], or give `withdrawn` if its run was invalid";
+            location.reject(format!("failed claim `{id}` is in no statement"), note);
         }
     }
 }

@@ -73,10 +73,7 @@ fn check_cells(draft: &TestDraft<'_>, subject: Subject<'_>) {
 fn check_metrics(draft: &TestDraft<'_>, subject: Subject<'_>) {
     let test = &draft.test;
     let node = draft.node;
-    let check = |name: &str, key: &str, usage| {
-        let location = node.child(key);
-        metric::metric(subject, name, usage, location, location.span);
-    };
+    let check = |name: &str, key, usage| metric::metric(subject, name, usage, node.child(key));
     let key = draft.statistic;
     let window_at = node.child("window");
 
@@ -88,7 +85,7 @@ fn check_metrics(draft: &TestDraft<'_>, subject: Subject<'_>) {
             let at = node.child("at");
             if node.has("at") && metric::is_scalar(subject, &reading.metric) {
                 let message = format!("`{}` is recorded once: it has no `at`", reading.metric);
-                at.push(Problem::new(at.key_span, message));
+                at.at_key().problem(message);
             } else if let At::Step(step) | At::RatioFrom(step) = reading.at {
                 recorded::step(subject, &test.select, step, at);
             }
@@ -124,7 +121,7 @@ fn check_metrics(draft: &TestDraft<'_>, subject: Subject<'_>) {
             check(bound, end, Use::Scalar);
             if node.has("window") {
                 let message = format!("`{metric}` is recorded once: it has no `window`");
-                window_at.push(Problem::new(window_at.key_span, message));
+                window_at.at_key().problem(message);
             }
         }
         Statistic::Trend { metric, axis, .. } => {
@@ -158,7 +155,7 @@ fn report_ambiguous(ambiguous: &AmbiguousCells, node: Node<'_>) {
     let location = node.child("combine");
     let remedy = "fix them in `where`, range over them with `each`, `tune` them in the experiment, \
                   or give `combine` (max, min, mean, median, spread)";
-    ambiguous.report(location, location.span, "the test reads", remedy);
+    ambiguous.report(location, "the test reads", remedy);
 }
 
 /// Checks that every group has at least two values of the numeric axis that the statistic runs along.
@@ -170,7 +167,7 @@ fn check_along_axis(
     combine: Combine,
 ) {
     let location = draft.node.child("over");
-    if !selection::axis(subject, axis, location, location.span) {
+    if !selection::axis(subject, axis, location) {
         return;
     }
 
@@ -195,8 +192,7 @@ fn check_along_axis(
     }
     if !sizes.is_empty() {
         let message = format!("axis `{axis}` has a single value at {}", size_list(&sizes));
-        location
-            .push(Problem::new(location.span, message).note("give it at least two values there"));
+        location.reject(message, "give it at least two values there");
         return;
     }
 
@@ -257,7 +253,7 @@ fn check_comparison(
                 size_list(&incomplete_sizes)
             );
             let note = "both sides lie within `where`, for every combination of `each`";
-            location.push(Problem::new(location.span, message).note(note));
+            location.reject(message, note);
         }
     }
 
@@ -272,12 +268,12 @@ fn check_comparison(
 fn check_side_values(test: &Test, subject: Subject<'_>, side: &Axes, location: Node<'_>) {
     for (name, value) in side.iter() {
         let entry = location.child(name);
-        if !selection::axis(subject, name, entry, entry.key_span) {
+        if !selection::axis(subject, name, entry.at_key()) {
             continue;
         }
         if test.each.iter().any(|other| other == name) {
             let message = format!("axis `{name}` is fixed here and ranged over by `each`");
-            entry.push(Problem::new(entry.key_span, message));
+            entry.at_key().problem(message);
         } else {
             selection::value(subject, name, value, entry);
         }

@@ -2,7 +2,6 @@
 
 use pulldown_cmark::{Event, Tag};
 
-use crate::diagnostics::Problem;
 use crate::manifest::paper::Draft;
 use crate::manifest::reader::{Node, forbid};
 use crate::markdown::{self, Span, Tags};
@@ -88,7 +87,7 @@ fn check_paragraph(node: Node<'_>) {
         "`{}` is shown as one paragraph, so its {block} becomes running text",
         node.key
     );
-    node.push(Problem::new(node.span, message).note(note));
+    node.reject(message, note);
 }
 
 /// Checks every text below a node.
@@ -114,14 +113,14 @@ fn check_text(manifest: &Manifest, node: Node<'_>, text: &str, takes_references:
             node.key
         );
         let note = "move the sentence to `result`, `why`, `discussion` or `limits`";
-        node.push(Problem::new(node.span, message).note(note));
+        node.reject(message, note);
     }
 
     for (_, line, words) in Placement::comments(text) {
         if Placement::parse(words).is_none() || !["why", "discussion"].contains(&node.key) {
             let message = format!("`{}` places nothing, so the page prints it", line.trim());
             let note = "`why` and `discussion` take the lines `<!-- table -->` and `<!-- figure EXPERIMENT/FIGURE -->`";
-            node.push(Problem::new(node.span, message).note(note));
+            node.reject(message, note);
         }
     }
 

@@ -5,7 +5,6 @@ use std::collections::BTreeMap;
 use toml::de::DeValue;
 
 use super::new_field;
-use crate::diagnostics::Problem;
 use crate::grid::{self, MAX_POINTS};
 use crate::manifest::axes::{free_values, per_size};
 use crate::manifest::range;
@@ -71,28 +70,22 @@ fn product(node: Node<'_>, study: &mut Study) -> BTreeMap<String, PerSize<Vec<Va
     let mut axes = BTreeMap::new();
     for (column, entry) in flat_entries(node) {
         if ["seed", "out"].contains(&column.as_str()) {
-            let problem = Problem::new(entry.key_span, format!("`{column}` cannot be an axis"));
-            entry.push(problem.note(
+            entry.at_key().reject(
+                format!("`{column}` cannot be an axis"),
                 "each run gets its `{seed}` and `{out}`; `replicates` sets the number of seeds",
-            ));
+            );
         } else if !placeholders.contains(&column) && study.results.is_empty() {
             let message =
                 format!("the command has no `{{{column}}}`, so this axis would change nothing");
-            entry.push(Problem::new(entry.key_span, message).note(format!(
+            let note = format!(
                 "if one call prints the results of all its values, put `{{{column}}}` in a `pattern`"
-            )));
+            );
+            entry.at_key().reject(message, note);
         }
 
         let axis = find_or_add(&mut study.axes, &column);
         record_spellings(axis, entry);
-        let values = per_size(entry, |given| {
-            if range::is_range(given) {
-                range::values(given)
-            } else {
-                free_values(given)
-            }
-        });
-        if let Some(values) = values {
+        if let Some(values) = per_size(entry, |given| range::values_or(given, free_values)) {
             axes.insert(axis.name.clone(), values);
         }
     }

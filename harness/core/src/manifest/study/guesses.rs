@@ -10,7 +10,7 @@ pub(super) fn read(table: &Table<'_>, study: &mut Study) {
     study.finished = table.lines("finished");
     study.unfinished = table.lines("unfinished");
     let signs = [("point", false), ("comma", true)];
-    study.has_decimal_commas = table.get("decimal").and_then(|node| node.word(&signs));
+    study.has_decimal_commas = table.word("decimal", &signs);
 
     let Some(node) = table.get("columns") else {
         return;

@@ -11,8 +11,8 @@ use std::sync::Arc;
 
 use toml::de::{DeTable, DeValue};
 
-use super::axes::{RESERVED, per_size};
-use super::experiment::{ExperimentDraft, MAX_REPLICATES};
+use super::axes::RESERVED;
+use super::experiment::{ExperimentDraft, MAX_REPLICATES, replicates};
 use super::keys::STUDY;
 use super::metrics::DIRECTIONS;
 use super::reader::{Node, Problems, Table, forbid};
@@ -139,12 +139,9 @@ fn metrics(table: &Table<'_>) -> Vec<Field> {
         return Vec::new();
     };
     if node.value.as_table().is_none_or(DeTable::is_empty) {
-        let problem = Problem::new(
-            node.span,
+        node.reject(
             "`metrics` must name the metrics, and which values are better",
-        );
-        node.push(
-            problem.note("such as `metrics = { val_loss = \"lower\", \"test/acc\" = \"higher\" }`"),
+            "such as `metrics = { val_loss = \"lower\", \"test/acc\" = \"higher\" }`",
         );
         return Vec::new();
     }
@@ -200,12 +197,7 @@ fn step_lines(node: Node<'_>, metrics: &[Field]) -> BTreeMap<String, StepLine> {
     let mut lines = BTreeMap::new();
     for (column, entry) in grid::flat_entries(node) {
         if !columns.clone().any(|known| known == column) {
-            entry.push(Problem::unknown(
-                entry.span,
-                "metric",
-                &column,
-                columns.clone(),
-            ));
+            entry.unknown("metric", &column, columns.clone());
         }
         lines.extend(entry.word(&words).map(|line| (column, line)));
     }
@@ -220,11 +212,7 @@ fn read_replicates(table: &Table<'_>, study: &mut Study, spec: &mut ExperimentSp
         "names a table's column; a command takes `{seed}`, and `replicates` or `seeds`",
     );
 
-    let replicates = table.get("replicates").and_then(|given| {
-        per_size(given, |count| {
-            count.integer(1, MAX_REPLICATES).map(|count| count as u32)
-        })
-    });
+    let replicates = table.get("replicates").and_then(replicates);
     study.seeds = table.get("seeds").map(seeds).unwrap_or_default();
     let default = match study.seeds.len() {
         0 => DEFAULT_REPLICATES,
@@ -308,7 +296,7 @@ fn read_run_options(table: &Table<'_>, study: &mut Study) {
     study.ignored_variables = table.lines("ignored-variables");
 
     let words = [("error", false), ("diverged", true)];
-    study.failures_diverge = table.get("failures").and_then(|node| node.word(&words)) == Some(true);
+    study.failures_diverge = table.word("failures", &words) == Some(true);
 
     let Some(node) = table.get("devices") else {
         return;
@@ -441,12 +429,8 @@ fn worker(table: &Table<'_>, study: &Study) -> Worker {
 
 /// Reads one single-line string or several, which may repeat.
 fn words(table: &Table<'_>, key: &str) -> Vec<String> {
-    let items = table.get(key).map(Node::items).unwrap_or_default();
-    items
-        .into_iter()
-        .filter_map(Node::line)
-        .map(str::to_owned)
-        .collect()
+    let items = table.items(key).into_iter();
+    items.filter_map(Node::line).map(str::to_owned).collect()
 }
 
 /// Returns whether a program is a Python interpreter, such as `.venv/bin/python3.12`.

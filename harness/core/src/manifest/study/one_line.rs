@@ -5,7 +5,7 @@ mod sentence;
 
 use self::names::Names;
 use self::sentence::{FORMS, Sentence};
-use crate::diagnostics::{Problem, list};
+use crate::diagnostics::list;
 use crate::grid::{self, MAX_POINTS};
 use crate::manifest::experiment::ExperimentDraft;
 use crate::manifest::reader::Table;
@@ -21,7 +21,7 @@ pub(in crate::manifest) fn test(
 ) -> Option<(Test, Option<Scale>)> {
     let node = table.get("test")?;
     let Some(sentence) = Sentence::parse(node.line()?) else {
-        node.push(Problem::new(node.span, "`test` is not one of the known forms").note(FORMS));
+        node.reject("`test` is not one of the known forms", FORMS);
         return None;
     };
 

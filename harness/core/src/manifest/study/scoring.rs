@@ -21,8 +21,8 @@ pub(super) fn at(table: &Table<'_>) -> At {
 /// Reads the defaults in `[study]`.
 pub(super) fn defaults(table: &Table<'_>, metrics: &[Field]) -> Scoring {
     if let Some(at) = table.get("at").filter(|node| !is_checkpoint(*node)) {
-        let problem = Problem::new(at.span, "a study's `at` needs `best` or `last`");
-        at.push(problem.note("such as { best = \"val_loss\" } or { last = 5 }"));
+        let note = "such as { best = \"val_loss\" } or { last = 5 }";
+        at.reject("a study's `at` needs `best` or `last`", note);
     }
 
     let mut defaults = scoring(table, metrics, Scoring::default());
@@ -41,7 +41,7 @@ pub(in crate::manifest) fn rules(table: &Table<'_>, study: Option<&Study>) -> Ru
 
     if let Some(study) = study {
         rules.scoring = scoring(table, &study.metrics, study.scoring.clone());
-        let tuned = table.get("tune").map(Node::items).unwrap_or_default();
+        let tuned = table.items("tune");
         rules.tuned = tuned
             .iter()
             .filter_map(|item| find(&study.axes, item.child("name").value.as_str()?))
@@ -62,7 +62,7 @@ pub(in crate::manifest) fn rules(table: &Table<'_>, study: Option<&Study>) -> Ru
     }
 
     let words = Concern::ALL.map(|concern| (concern.name(), concern));
-    for item in table.get("accept").map(Node::items).unwrap_or_default() {
+    for item in table.items("accept") {
         match item.word(&words) {
             Some(concern) if concern.needs_study() && study.is_none() => {
                 item.problem(format!("`{}` needs a [study]", concern.name()));

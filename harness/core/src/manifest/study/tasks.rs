@@ -23,9 +23,7 @@ pub(super) fn read(table: &Table<'_>, study: &mut Study, spec: &ExperimentSpec) 
         );
     }
 
-    study.scale = table
-        .get("differences")
-        .and_then(|node| node.word(&Scale::WORDS));
+    study.scale = table.word("differences", &Scale::WORDS);
     if let Some(node) = table.get("reversed") {
         if study.is_normalised {
             node.problem("normalised scores have one direction; remove `normalised` or `reversed`");

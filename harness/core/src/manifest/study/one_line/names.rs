@@ -158,9 +158,7 @@ impl Names<'_> {
         sentence: &Sentence,
         is_across_tasks: bool,
     ) -> Resolved<Option<Scale>> {
-        let declared = table
-            .get("differences")
-            .and_then(|node| node.word(&Scale::WORDS));
+        let declared = table.word("differences", &Scale::WORDS);
 
         let problem = match (sentence.scale, declared) {
             (Some(Scale::Relative), _) if !is_across_tasks => {

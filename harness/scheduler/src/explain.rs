@@ -74,38 +74,27 @@ impl fmt::Display for Explanation {
                 f.write_str("cached, but on another processor")
             }
             Reason::Changed { components } => {
-                write!(f, "cached, but with different inputs: ")?;
-                write_list(f, components)
+                let inputs = joined(components);
+                write!(f, "cached, but with different inputs: {inputs}")
             }
             Reason::New {
                 nearest,
                 axes,
                 components,
             } => {
-                f.write_str("not cached; the nearest cached cell has ")?;
-                write_list(f, axes)?;
+                let values = joined(axes);
+                write!(f, "not cached; the nearest cached cell has {values}")?;
                 if nearest.replicate != self.cell.replicate {
                     let comma = if axes.is_empty() { "" } else { ", " };
                     write!(f, "{comma}replicate={}", nearest.replicate)?;
                 }
                 if !components.is_empty() {
-                    f.write_str(" and differs in ")?;
-                    write_list(f, components)?;
+                    write!(f, " and differs in {}", joined(components))?;
                 }
                 Ok(())
             }
         }
     }
-}
-
-fn write_list<T: fmt::Display>(f: &mut fmt::Formatter<'_>, items: &[T]) -> fmt::Result {
-    for (index, item) in items.iter().enumerate() {
-        if index > 0 {
-            f.write_str(", ")?;
-        }
-        write!(f, "{item}")?;
-    }
-    Ok(())
 }
 
 type AxisTexts = Vec<(String, String)>;
@@ -222,4 +211,9 @@ fn value_of<'a>(axes: &'a AxisTexts, axis: &str) -> Option<&'a String> {
     axes.iter()
         .find(|(name, _)| name == axis)
         .map(|(_, value)| value)
+}
+
+fn joined(items: &[impl ToString]) -> String {
+    let texts: Vec<String> = items.iter().map(ToString::to_string).collect();
+    texts.join(", ")
 }

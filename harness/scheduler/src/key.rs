@@ -183,10 +183,8 @@ pub fn short_digest<'a>(texts: impl IntoIterator<Item = &'a str>) -> u64 {
     u64::from_le_bytes(first_eight(&digest(texts)))
 }
 
-fn first_eight(digest: &Digest) -> [u8; 8] {
-    let mut short = [0; 8];
-    short.copy_from_slice(&digest[..8]);
-    short
+pub(crate) fn first_eight(digest: &Digest) -> [u8; 8] {
+    std::array::from_fn(|index| digest[index])
 }
 
 /// The digests from which one cell's key is computed.

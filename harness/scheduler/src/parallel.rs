@@ -2,7 +2,7 @@
 
 use std::num::NonZeroUsize;
 use std::panic::resume_unwind;
-use std::sync::{Mutex, PoisonError};
+use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::thread;
 
 use harness_core::user_file::FileScope;
@@ -21,7 +21,7 @@ pub fn par_map<T: Send, R: Send>(
 
     let rest = Mutex::new(items.into_iter().enumerate());
     // As a closure, this releases the lock before the task runs.
-    let next = || rest.lock().unwrap_or_else(PoisonError::into_inner).next();
+    let next = || lock(&rest).next();
     let by_thread = on_threads(threads, || {
         let mut done = Vec::new();
         while let Some((index, item)) = next() {
@@ -74,6 +74,11 @@ fn in_current_scope<R>(task: impl FnOnce() -> R) -> impl FnOnce() -> R {
         let _files = files.as_ref().map(FileScope::enter);
         task()
     }
+}
+
+/// Locks a mutex, even if a thread panicked while it held the lock.
+pub(crate) fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 #[cfg(test)]

@@ -3,13 +3,14 @@
 use std::any::Any;
 use std::cell::Cell as MutableCell;
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
+use std::sync::{Arc, Mutex, OnceLock};
 use std::time::Duration;
 
 use harness_core::CellError;
 use harness_core::setup::{Made, SetupKey, Sharing};
 
 use crate::clock;
+use crate::parallel::lock;
 use crate::plan::{Job, Point};
 use crate::run_cell::catch;
 
@@ -42,7 +43,7 @@ struct Entry {
 impl Setups {
     /// Registers a cell as a user of each set-up that it may request.
     pub(crate) fn register(&self, job: &Job, point: &Point<'_>) {
-        let mut cache = self.lock();
+        let mut cache = lock(&self.cache);
         for key in point.setup_keys(job) {
             cache.entries.entry(key).or_default().users += 1;
         }
@@ -57,20 +58,16 @@ impl Setups {
         }
     }
 
-    fn lock(&self) -> MutexGuard<'_, Cache> {
-        self.cache.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
     /// Returns the slot for a key's value, or `None` if the value is not to be cached.
     fn slot(&self, key: &SetupKey) -> Option<Arc<OnceLock<Result<Value, CellError>>>> {
-        let cache = self.lock();
+        let cache = lock(&self.cache);
         let entry = cache.entries.get(key).filter(|entry| !entry.too_large)?;
         Some(Arc::clone(&entry.slot))
     }
 
     /// Charges a new value to the capacity, or evicts it if it does not fit.
     fn charge(&self, key: &SetupKey, bytes: usize) {
-        let mut cache = self.lock();
+        let mut cache = lock(&self.cache);
         let fits = bytes <= MAX_BYTES.saturating_sub(cache.bytes);
         let Some(entry) = cache.entries.get_mut(key) else {
             return;
@@ -129,7 +126,7 @@ impl Sharing for CellSetups<'_> {
 
 impl Drop for CellSetups<'_> {
     fn drop(&mut self) {
-        let mut cache = self.setups.lock();
+        let mut cache = lock(&self.setups.cache);
         for key in &self.keys {
             let Some(entry) = cache.entries.get_mut(key) else {
                 continue;

@@ -20,6 +20,14 @@ impl Datasets {
     /// The `source` of a dataset that the user supplied as a replacement.
     pub const OWN: &str = "--data";
 
+    /// Returns the description of an optional dataset whose files are not all present.
+    pub fn absent(&self, name: &str) -> Option<Meta> {
+        let meta = self.meta(name).ok()?;
+        let folder = self.directory().join(name);
+        let mut paths = meta.files.iter().map(|file| folder.join(&file.path));
+        (meta.optional && !paths.all(|path| path.exists())).then_some(meta)
+    }
+
     /// Rejects a dataset whose files are too small for its declared shape. [`Datasets::load`]
     /// reports all other problems.
     ///

@@ -196,9 +196,4 @@ impl Plan<'_> {
     pub const fn reasons(&self) -> &BTreeMap<String, usize> {
         &self.reasons
     }
-
-    /// Expects no time for the cells whose script has already run.
-    pub fn discount_saved_runs(&mut self) {
-        self.look_up_saved_runs(false);
-    }
 }

@@ -13,7 +13,7 @@ use harness_scheduler::Datasets;
 
 use crate::publish::committed::{committed_claims, committed_folder};
 use crate::records::evidence::held_out;
-use crate::run::execution::{missing_data, threads};
+use crate::run::execution::threads;
 use crate::workspace::layout::COMMITTED;
 use crate::workspace::{LoadedPaper, Project};
 
@@ -82,7 +82,7 @@ impl Project {
         let time = Duration::try_from_secs_f64(seconds / threads(None) as f64);
 
         let datasets = Datasets::new(self.datasets());
-        let is_absent = |name: &&String| missing_data::absent(&datasets, name).is_some();
+        let is_absent = |name: &&String| datasets.absent(name).is_some();
         let experiments = papers.iter().flat_map(|manifest| &manifest.experiments);
         let names = experiments.flat_map(|spec| &spec.datasets);
         (

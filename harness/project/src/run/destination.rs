@@ -45,7 +45,8 @@ impl<'a> Destination<'a> {
         variants: BTreeMap<&'static str, Variant>,
     ) -> Self {
         let size = request.size;
-        let is_committed = selection.is_whole && COMMITTED.contains(&size) && request.out.is_none();
+        let is_committed =
+            !request.is_variant() && COMMITTED.contains(&size) && request.out.is_none();
         let folder = match (&request.out, variant::folder_name(request)) {
             (Some(out), _) => out.clone(),
             (None, Some(name)) => project.scratch(size).join(name),

@@ -201,11 +201,7 @@ pub(crate) fn export(
 }
 
 /// Returns a command's output. Kills it on timeout.
-pub(super) fn output_with_timeout(command: &mut Command, timeout: Duration) -> io::Result<Output> {
-    wait_for_output(command.stdin(Stdio::null()), timeout)
-}
-
-fn wait_for_output(command: &mut Command, timeout: Duration) -> io::Result<Output> {
+pub(super) fn wait_for_output(command: &mut Command, timeout: Duration) -> io::Result<Output> {
     fn read(pipe: Option<impl Read + Send + 'static>) -> io::Result<Receiver<io::Result<Vec<u8>>>> {
         let (sender, receiver) = mpsc::channel();
         thread::Builder::new().spawn(move || {
@@ -245,7 +241,7 @@ mod tests {
         let number = folder.path().join("process");
         let mut command = Command::new("sh");
         command.args(["-c", "echo $$ >\"$0\"; exec sleep 600"]);
-        let error = output_with_timeout(command.arg(&number), 20 * POLL).expect_err("too slow");
+        let error = wait_for_output(command.arg(&number), 20 * POLL).expect_err("too slow");
         assert_eq!(error.kind(), io::ErrorKind::TimedOut);
         let number = fs::read_to_string(number).expect("written at its start");
         let process = number

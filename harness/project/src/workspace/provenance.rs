@@ -1,10 +1,10 @@
 //! Facts about the checkout and the machine, for provenance.
 
 use std::path::Path;
-use std::process::Command;
+use std::process::{Command, Stdio};
 use std::time::{Duration, SystemTime};
 
-use super::git::{self, TIMEOUT, output_with_timeout};
+use super::git::{self, TIMEOUT, wait_for_output};
 
 /// Pathspecs that exclude what a run writes, which does not make a tree dirty.
 const OUTPUTS: [&str; 6] = [
@@ -146,7 +146,7 @@ pub(crate) fn cpu_in(text: &str) -> Option<String> {
 fn cpu_from_sysctl() -> Option<String> {
     let mut command = Command::new("/usr/sbin/sysctl");
     command.args(["-n", "machdep.cpu.brand_string"]);
-    let output = output_with_timeout(&mut command, TIMEOUT).ok()?;
+    let output = wait_for_output(command.stdin(Stdio::null()), TIMEOUT).ok()?;
     let name = String::from_utf8(output.stdout).ok()?;
     output.status.success().then(|| name.trim().to_owned())
 }

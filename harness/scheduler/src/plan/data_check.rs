@@ -1,8 +1,8 @@
 //! Lets a paper refuse a user's table before any cell runs.
 
 use std::collections::BTreeMap;
+use std::sync::Mutex;
 use std::sync::atomic::AtomicBool;
-use std::sync::{Mutex, PoisonError};
 
 use harness_core::manifest::{DATA_CHECK, ExperimentSpec};
 use harness_core::running::{CellContext, CellInputs};
@@ -11,6 +11,7 @@ use harness_core::setup::Unshared;
 use harness_core::snapshots::NoSnapshots;
 use harness_core::{Axes, Cell, Dataset, Outcome, Paper, Recorder, Value};
 
+use crate::parallel::lock;
 use crate::run_cell::catch;
 
 /// The results of the checks on one folder of datasets. A check may solve a whole problem, such as finding a separator,
@@ -42,7 +43,7 @@ impl DataChecks {
             datasets: datasets.keys().cloned().collect(),
             axes: checked_axes(paper, experiment, &cell.axes).to_string(),
         };
-        let mut results = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut results = lock(&self.0);
         let run = || check_data(paper, experiment, cell, datasets);
         results.entry(inputs).or_insert_with(run).clone()
     }

@@ -40,6 +40,7 @@ use tempfile::TempDir;
 
 use crate::error::StoreError;
 use crate::key::Key;
+use crate::parallel::lock;
 use record::Header;
 pub use writer::dead_link;
 use writer::{Writer, get_or_claim};
@@ -130,7 +131,7 @@ impl Store {
 
     /// Returns the segment that this process writes to, if any.
     pub fn own_segment(&self) -> Option<PathBuf> {
-        let writer = self.writer.lock().unwrap_or_else(PoisonError::into_inner);
+        let writer = lock(&self.writer);
         writer.as_ref().map(|writer| writer.path().to_owned())
     }
 
@@ -140,8 +141,7 @@ impl Store {
     /// # Errors
     /// Fails if the store cannot be written.
     pub fn prepare_to_write(&self) -> Result<(), StoreError> {
-        let mut writer = self.writer.lock().unwrap_or_else(PoisonError::into_inner);
-        get_or_claim(&mut writer, &self.directory)?;
+        get_or_claim(&mut lock(&self.writer), &self.directory)?;
         Ok(())
     }
 
@@ -151,7 +151,7 @@ impl Store {
     /// # Errors
     /// Fails if the store cannot be written.
     pub fn prepare_to_write_apart(&self, machine: u32) -> Result<(), StoreError> {
-        let mut writer = self.writer.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut writer = lock(&self.writer);
         *writer = Some(Writer::create(&self.directory, machine)?);
         Ok(())
     }
@@ -178,7 +178,7 @@ impl Store {
 
     /// Appends an encoded record with the given origin.
     fn append_record(&self, origin: &str, record: &[u8]) -> Result<(), StoreError> {
-        let mut writer = self.writer.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut writer = lock(&self.writer);
         let writer = get_or_claim(&mut writer, &self.directory)?;
         let offset = writer.append(origin, record)?;
 
@@ -192,7 +192,7 @@ impl Store {
     /// # Errors
     /// Fails if this sync, or a background sync since the last call, failed.
     pub fn sync(&self) -> Result<(), StoreError> {
-        match &*self.writer.lock().unwrap_or_else(PoisonError::into_inner) {
+        match &*lock(&self.writer) {
             Some(writer) => writer.sync(),
             None => Ok(()),
         }
@@ -252,16 +252,13 @@ impl Store {
                     && let Some(stored) = Stored::decode(payload)
                 {
                     let (length, duration_ns) = (record.len() as u32, header.duration_ns);
-                    visit(
-                        header.key,
-                        Location {
-                            segment,
-                            offset,
-                            length,
-                            duration_ns,
-                        },
-                        stored,
-                    );
+                    let location = Location {
+                        segment,
+                        offset,
+                        length,
+                        duration_ns,
+                    };
+                    visit(header.key, location, stored);
                 }
             };
             // A run reports the segments that it cannot read.

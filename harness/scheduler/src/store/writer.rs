@@ -5,7 +5,7 @@ use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::mpsc::{self, RecvTimeoutError, Sender};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex};
 use std::thread::JoinHandle;
 use std::time::Duration;
 
@@ -13,6 +13,7 @@ use super::lock::Unlocking;
 use super::record;
 use super::scan::{SEGMENT_HEADER, has_segment_header};
 use crate::error::StoreError;
+use crate::parallel::lock;
 
 /// The longest time for which a written record may remain unsynced.
 const SYNC_INTERVAL: Duration = Duration::from_secs(1);
@@ -232,9 +233,7 @@ impl Syncer {
                 if thread_dirty.swap(false, Ordering::AcqRel)
                     && let Err(error) = file.sync_data()
                 {
-                    *thread_failure
-                        .lock()
-                        .unwrap_or_else(PoisonError::into_inner) = Some(error);
+                    *lock(&thread_failure) = Some(error);
                 }
             }
         });
@@ -252,12 +251,7 @@ impl Syncer {
         if self.dirty.swap(false, Ordering::AcqRel) {
             file.sync_data()?;
         }
-        let failure = self
-            .failure
-            .lock()
-            .unwrap_or_else(PoisonError::into_inner)
-            .take();
-        failure.map_or(Ok(()), Err)
+        lock(&self.failure).take().map_or(Ok(()), Err)
     }
 
     fn stop(&mut self) {

@@ -17,7 +17,7 @@ use std::collections::BTreeSet;
 use std::fmt;
 use std::panic::{RefUnwindSafe, UnwindSafe};
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use harness_core::experiment::Runner;
@@ -37,6 +37,7 @@ use crate::error::{EngineError, PlanError};
 use crate::failure::{ProgramFailure, RunError};
 use crate::key::PaperFacts;
 use crate::local_paths::strip_local_paths;
+use crate::parallel::lock;
 use crate::plan::{Job, Plan, Point, Work};
 use crate::progress::Progress;
 use crate::source::{Source, Task};
@@ -273,7 +274,7 @@ impl Program {
 
     /// Interns dataset names, because plans need `'static` strings.
     pub(crate) fn datasets(&self, declared: &[String]) -> Vec<&'static str> {
-        let mut known = self.datasets.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut known = lock(&self.datasets);
         let mut names = Vec::new();
         for name in declared {
             let index = known
@@ -349,7 +350,7 @@ impl Program {
         context: &CellContext<'_>,
     ) -> Result<Reply, RequestError> {
         // This statement releases the lock, which `send_request` takes again.
-        let idle = self.idle().pop();
+        let idle = lock(&self.idle).pop();
         if let Some(process) = idle {
             match self.send_request(process, line, id, context) {
                 // A reused process may fail because of earlier cells, so retry in a new one.
@@ -384,11 +385,7 @@ impl Program {
 
     /// Stops the idle processes. Later cells start new ones.
     pub(crate) fn end_idle_processes(&self) {
-        self.idle().clear();
-    }
-
-    fn idle(&self) -> MutexGuard<'_, Vec<Process>> {
-        self.idle.lock().unwrap_or_else(PoisonError::into_inner)
+        lock(&self.idle).clear();
     }
 
     /// Starts a process, unless the sources have changed since the command began.
@@ -431,7 +428,7 @@ impl Program {
             explanation,
             ..process.failure("the worker reported an error")
         });
-        self.idle().push(process);
+        lock(&self.idle).push(process);
         failure.map_or(Ok(reply), |failure| {
             Err(RequestError::Fatal(failure.into()))
         })

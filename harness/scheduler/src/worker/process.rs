@@ -5,7 +5,7 @@ use std::io::{self, BufRead, BufReader, Read, Seek, Write};
 use std::path::Path;
 use std::process::{ChildStderr, ChildStdin, ChildStdout, ExitStatus, Stdio};
 use std::sync::mpsc::{Receiver, RecvTimeoutError, Sender, channel};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex};
 use std::thread;
 use std::time::Duration;
 
@@ -13,6 +13,7 @@ use harness_core::{CellError, shell};
 use kit_process::{Group, cannot_start, prepared};
 
 use crate::failure::ProgramFailure;
+use crate::parallel::lock;
 
 /// The maximum length of a reply in bytes.
 const MAX_LINE_BYTES: u64 = 1 << 26;
@@ -114,10 +115,7 @@ impl Process {
     ) -> Result<Vec<u8>, RequestError> {
         // Errors from the start of the process belong to its first request.
         if self.is_used {
-            self.errors
-                .lock()
-                .unwrap_or_else(PoisonError::into_inner)
-                .clear();
+            lock(&self.errors).clear();
         }
         self.is_used = true;
 
@@ -173,7 +171,7 @@ impl Process {
     pub(super) fn failure(&self, cause: impl Into<String>) -> ProgramFailure {
         // Standard error may still be in transit.
         let _ = self.errors_end.recv_timeout(POLL_INTERVAL);
-        let errors = self.errors.lock().unwrap_or_else(PoisonError::into_inner);
+        let errors = lock(&self.errors);
         ProgramFailure {
             output: String::from_utf8_lossy(&errors).trim().to_owned(),
             ..ProgramFailure::new(cause)
@@ -233,7 +231,7 @@ fn read_errors(mut output: ChildStderr, errors: &Mutex<Vec<u8>>) {
             Err(_) => break,
         };
 
-        let mut errors = errors.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut errors = lock(errors);
         errors.extend_from_slice(&buffer[..length]);
         let excess = errors.len().saturating_sub(MAX_STDERR_BYTES);
         errors.drain(..excess);

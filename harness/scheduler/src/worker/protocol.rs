@@ -9,6 +9,7 @@ use harness_core::{Cell, CellError, CellResult, Outcome, Value};
 use serde::de::{Error, Visitor};
 use serde::{Deserialize, Deserializer, Serialize};
 
+use crate::key::first_eight;
 use crate::plan::Point;
 
 /// The number of characters shown from an invalid reply.
@@ -70,9 +71,7 @@ impl<'a> Request<'a> {
 
 /// Derives from a stream's seed an integer that every language represents exactly.
 pub(crate) fn seed_from(stream: [u8; 32]) -> u64 {
-    let mut first = [0; 8];
-    first.copy_from_slice(&stream[..8]);
-    u64::from_le_bytes(first) >> (u64::BITS - f64::MANTISSA_DIGITS)
+    u64::from_le_bytes(first_eight(&stream)) >> (u64::BITS - f64::MANTISSA_DIGITS)
 }
 
 fn to_json(value: &Value) -> serde_json::Value {

@@ -126,15 +126,8 @@ fn rerun(job: &Job, plan: &Plan<'_>, datasets: &Datasets) -> Result<String, Stri
     let point = plan.point(job);
     let setups = Setups::default();
     let stop = AtomicBool::new(false);
-    let attempt = run_cell(
-        job,
-        point,
-        datasets,
-        None,
-        &setups.of_cell(job, point),
-        &stop,
-        &Quiet,
-    );
+    let setups = setups.of_cell(job, point);
+    let attempt = run_cell(job, point, datasets, None, &setups, &stop, &Quiet);
 
     if let Some(failure) = attempt.failure {
         return Err(failure.to_string());

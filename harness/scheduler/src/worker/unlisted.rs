@@ -5,13 +5,14 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fs::{self, File};
 use std::io::{self, Read as _};
 use std::path::{Path, PathBuf};
-use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::sync::Mutex;
 
 use harness_core::diagnostics::listed;
 use serde::{Deserialize, Serialize};
 
 use super::sources::Sources;
 use super::watch::Watch;
+use crate::parallel::lock;
 use crate::store::Store;
 
 /// The maximum number of bytes of a file that are hashed.
@@ -127,8 +128,7 @@ impl Unlisted {
 
     /// Returns a warning that names the sources that were written.
     pub(super) fn written(&self, slug: &str) -> Option<String> {
-        let mut written = lock(&self.written);
-        let names = name_list(std::mem::take(&mut *written).iter())?;
+        let names = name_list(std::mem::take(&mut *lock(&self.written)).iter())?;
         Some(format!(
             "{slug}: files listed in `sources` were written while the worker ran: {names}; every such write invalidates the cached results"
         ))
@@ -147,10 +147,6 @@ impl Unlisted {
             "{slug}: files not listed in `sources` were read while the worker ran: {names}; only this cache tracks them, so add those that results depend on"
         ))
     }
-}
-
-fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 /// Returns the names of the unlisted files that cached cells have read.

@@ -10,7 +10,6 @@ use harness_scheduler::Datasets;
 
 use crate::maintenance::stability::STORE;
 use crate::optional::own_data::{self, link};
-use crate::run::execution::missing_data;
 use crate::run::request::RunRequest;
 use crate::workspace::Project;
 use crate::workspace::layout::VARIANTS;
@@ -31,7 +30,7 @@ pub(super) fn prepare(
             let root = project.root.display().to_string().replace(',', "\\,");
             let file = Path::new(&root).join(source);
             request.data.push(format!("{name}={}", file.display()));
-        } else if missing_data::absent(&library, source).is_some() {
+        } else if library.absent(source).is_some() {
             bail!(
                 "the dataset `{source}` is missing; run `{} data fetch {source}` first",
                 project.call()

@@ -40,7 +40,9 @@ pub(crate) fn estimate_for(
     size: Size,
     plan: &mut Plan<'_>,
 ) -> Result<()> {
-    plan.discount_saved_runs();
+    // Cells whose script has already run take no time.
+    let checks_hits = false;
+    plan.look_up_saved_runs(checks_hits);
     let mut unknown: BTreeMap<Name, BTreeSet<Name>> = BTreeMap::new();
     for job in plan.unestimated().into_iter().filter(|job| !job.is_hit()) {
         let experiments = unknown.entry(job.cell.paper.clone()).or_default();

@@ -2,21 +2,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use harness_scheduler::{Datasets, Engine, Job, Meta, Plan};
+use harness_scheduler::{Engine, Job, Meta, Plan};
 
 use crate::text::count;
 use crate::workspace::Project;
-
-/// Returns the description of an optional dataset if one of its files is missing.
-pub(crate) fn absent(datasets: &Datasets, name: &str) -> Option<Meta> {
-    let meta = datasets.meta(name).ok()?;
-    let folder = datasets.directory().join(name);
-    let is_complete = meta
-        .files
-        .iter()
-        .all(|file| folder.join(&file.path).exists());
-    (meta.optional && !is_complete).then_some(meta)
-}
 
 /// Warns if cells of a plan will be skipped, and names the command that fetches their datasets.
 pub(crate) fn warn(project: &Project, engine: &Engine, plan: &Plan<'_>) {
@@ -52,7 +41,7 @@ pub(crate) fn find(
         .collect();
     let missing: BTreeMap<&str, Meta> = needed
         .into_iter()
-        .filter_map(|name| Some((name, absent(engine.datasets(), name)?)))
+        .filter_map(|name| Some((name, engine.datasets().absent(name)?)))
         .collect();
     if missing.is_empty() {
         return None;

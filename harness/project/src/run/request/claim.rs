@@ -50,7 +50,7 @@ impl<'a> RequestedClaim<'a> {
 
     fn problem(&self, manifest: &Manifest) -> Option<String> {
         let id = self.id;
-        let claim = manifest.claims.iter().find(|claim| claim.id == id);
+        let claim = manifest.claim(id);
         if claim.is_some_and(|claim| !claim.tests.is_empty()) {
             return None;
         }

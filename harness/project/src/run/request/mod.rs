@@ -17,6 +17,7 @@ use harness_race::entries::Entrants;
 
 use self::extension::Extension;
 use crate::error::usage_error;
+use crate::run::variant::split_experiment;
 use crate::text::split;
 
 /// The cells to run and where to report them. Each field is the `run` option of the same name.
@@ -186,12 +187,9 @@ impl RunRequest {
     fn axis_values(&self) -> Vec<AxisValues> {
         let parse = |text: &String| {
             let (name, values) = text.split_once('=')?;
-            let (experiment, axis) = match name.split_once('.') {
-                Some((experiment, axis)) => (Some(experiment.to_owned()), axis),
-                None => (self.experiment.clone(), name),
-            };
+            let (experiment, axis) = split_experiment(name);
             Some(AxisValues {
-                experiment,
+                experiment: experiment.or_else(|| self.experiment.clone()),
                 axis: axis.to_owned(),
                 values: split(values).iter().map(|it| Value::parse(it)).collect(),
             })
@@ -212,9 +210,7 @@ impl RunRequest {
         }
         for text in self.set.iter().chain(&self.case) {
             let axis = text.split('=').next().unwrap_or_default();
-            if let Some((experiment, _)) = axis.split_once('.') {
-                named.push(experiment.to_owned());
-            }
+            named.extend(split_experiment(axis).0);
         }
 
         manifest

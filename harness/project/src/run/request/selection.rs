@@ -48,8 +48,6 @@ pub struct Selection {
     pub papers: Vec<Selected>,
     /// The root seed.
     pub root_seed: u64,
-    /// Whether these are exactly the papers' own cells.
-    pub is_whole: bool,
 }
 
 impl Selected {
@@ -167,7 +165,6 @@ pub(crate) fn select_among(
     Ok(Selection {
         papers: selected,
         root_seed,
-        is_whole: !request.is_variant(),
     })
 }
 
@@ -197,7 +194,7 @@ fn check_all_found(
         !selected
             .iter()
             .flat_map(|paper| &paper.cells)
-            .any(|cell| starts_with(cell, digits))
+            .any(|cell| cell.id().to_string().starts_with(digits))
     });
     if !selected.is_empty() && missing_cell.is_none() {
         return Ok(());
@@ -475,11 +472,6 @@ fn filter(
         cells,
         is_changed,
     })
-}
-
-/// Returns whether a cell's id starts with these digits.
-fn starts_with(cell: &Cell, digits: &str) -> bool {
-    cell.id().to_string().starts_with(digits)
 }
 
 /// Returns all cells of a restricted manifest or, if a claim was requested, only those that it reads.

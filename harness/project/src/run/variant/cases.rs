@@ -47,18 +47,6 @@ pub(super) fn select(
     Some(selected)
 }
 
-/// Replaces an experiment's cases by some that set this axis.
-pub(super) fn restore(manifest: &mut Manifest, experiment: &str, axis: &str, cases: Vec<Axes>) {
-    if let Some(spec) = manifest
-        .experiments
-        .iter_mut()
-        .find(|spec| spec.name == experiment)
-    {
-        spec.axes.remove(axis);
-        spec.cases = cases;
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use harness_core::manifest::parse;

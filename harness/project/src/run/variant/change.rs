@@ -200,8 +200,13 @@ impl ManifestChange {
                 let values: Vec<_> = values.collect();
                 let selected = is_paper.then(|| cases::select(manifest, experiment, axis, &values));
                 override_axis(manifest, size, experiment, axis, values).map(|()| {
-                    if let Some(selected) = selected.flatten() {
-                        cases::restore(manifest, experiment, axis, selected);
+                    let mut specs = manifest.experiments.iter_mut();
+                    if let Some(cases) = selected.flatten()
+                        && let Some(spec) = specs.find(|spec| spec.name == experiment)
+                    {
+                        // The selected cases already hold the values of the axis.
+                        spec.axes.remove(axis);
+                        spec.cases = cases;
                     }
                 })
             }
@@ -287,7 +292,7 @@ fn has_axis(manifest: &Manifest, spec: &ExperimentSpec, axis: &str) -> bool {
 }
 
 /// Splits `EXPERIMENT.AXIS` or `AXIS`.
-fn split_experiment(name: &str) -> (Option<String>, &str) {
+pub(crate) fn split_experiment(name: &str) -> (Option<String>, &str) {
     match name.split_once('.') {
         Some((experiment, axis)) => (Some(experiment.to_owned()), axis),
         None => (None, name),

@@ -94,7 +94,7 @@ fn replace_captions(
 /// Removes the paper's deviations, its revisions and the reasons for its tolerances, which often quote results.
 fn clear_history(manifest: &mut Manifest, original: &Manifest) {
     for claim in &mut manifest.claims {
-        if let Some(original) = original.claims.iter().find(|other| other.id == claim.id) {
+        if let Some(original) = original.claim(&claim.id) {
             clear_claim(claim, original);
         }
     }

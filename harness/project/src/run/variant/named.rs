@@ -120,12 +120,8 @@ pub(crate) fn of_report(project: &Project, folder: &Path) -> Option<VariantRecor
         return record;
     };
     let size = record.map_or(Size::Quick, |record| record.request.size);
-    find(
-        project,
-        &format!("{name}/{}", folder.file_name()?.display()),
-        size,
-    )
-    .ok()?
+    let target = format!("{name}/{}", folder.file_name()?.display());
+    find(project, &target, size).ok()?
 }
 
 /// Returns the parent of a variant's reports in this folder.

@@ -87,8 +87,7 @@ fn announce_changed_claims(
     manifest: &Manifest,
 ) {
     for claim in &manifest.claims {
-        let is_papers = original.claims.iter().any(|other| other.id == claim.id);
-        if is_papers && with.extends.claims.contains(&claim.id) {
+        if original.claim(&claim.id).is_some() && with.extends.claims.contains(&claim.id) {
             project.notice(&format!(
                 "{} changes the paper's claim {}, which keeps its controls and other keys unless that file sets them",
                 with.path.display(),
@@ -124,10 +123,8 @@ fn changes(original: &Manifest, request: &RunRequest) -> Vec<String> {
     let metric = request.tune_on.iter();
     changes.extend(metric.map(|metric| format!("tuning on {}", code(metric))));
     if let Some(with) = &request.with {
-        changes.push(format!(
-            "the experiments and claims of {}",
-            code(&with.path.display().to_string())
-        ));
+        let file = code(&with.path.display().to_string());
+        changes.push(format!("the experiments and claims of {file}"));
     }
 
     changes.extend(request.replicates.map(|n| count(n as usize, "replicate")));
@@ -142,10 +139,8 @@ fn changes(original: &Manifest, request: &RunRequest) -> Vec<String> {
 /// Returns the paper's own values of the axis that `--set` names, if all selected experiments have the same.
 fn reference_values(original: &Manifest, request: &RunRequest, set: &str) -> Option<String> {
     let name = set.split_once('=')?.0;
-    let (only, axis) = match name.split_once('.') {
-        Some((experiment, axis)) => (Some(experiment), axis),
-        None => (request.experiment.as_deref(), name),
-    };
+    let (only, axis) = super::split_experiment(name);
+    let only = only.as_deref().or(request.experiment.as_deref());
     // The experiment for a user's table has values of its own.
     if only.is_none() && !request.data.is_empty() {
         return None;

@@ -118,13 +118,8 @@ pub fn record(project: &Project, datasets: &Path, request: &RunRequest) -> Resul
         papers.extend(project.papers().iter().map(|paper| paper.slug.to_owned()));
     }
     let owner = (!project.has_own_store()).then(|| project.owner());
-    write(
-        &project.store(),
-        datasets,
-        request,
-        owner.as_deref(),
-        &papers,
-    )
+    let store = project.store();
+    write(&store, datasets, request, owner.as_deref(), &papers)
 }
 
 /// Writes the record of a variant and a copy of its `--with` file.

@@ -25,10 +25,7 @@ pub(super) fn unknown_axis(
         similar => format!("did you mean {}? ", similar.join(" or ")),
     };
     let allowed = if known.len() <= MAX_LISTED {
-        format!(
-            "allowed: {}",
-            known.iter().copied().collect::<Vec<_>>().join(", ")
-        )
+        format!("allowed: {}", Vec::from_iter(known.clone()).join(", "))
     } else {
         format!(
             "`{} show PAPER/EXPERIMENT` lists the axes of an experiment",

@@ -8,7 +8,8 @@
     reason = "must be inlined into loops that are compiled for wider vectors"
 )]
 
-use harness_numerics::kernels::{inlined::axpy, vectorised_call};
+use harness_numerics::kernels::inlined::axpy;
+use kit_wide::widest_call;
 use serde::Deserialize;
 
 use crate::rounding::{Grid, Rounder};
@@ -30,7 +31,7 @@ impl<D: Descent> LowPrecision<D> {
     /// Takes `count` steps and calls `then` with the weights after each. Mark `then`
     /// `inline(always)`.
     pub fn steps(&mut self, count: u64, mut then: impl FnMut(&[f64])) {
-        vectorised_call(
+        widest_call(
             #[inline(always)]
             || {
                 // 1: for t = 1, …, S + T:

@@ -4,10 +4,10 @@ use harness_cell::ranges::{BoundedInt, NonNegative, Positive};
 use harness_cell::{
     AxisError, CellContext, CellError, CellResult, Experiment, Outcome, Setup, Shared,
 };
-use harness_numerics::kernels::vectorised_call;
 use kit_nets::{Activation, Hooks, Network, Targets, Workspace};
 use kit_optimisers::{Average, Momentum, StepSizes};
 use kit_training::{Batch, Batches, Examples, digits};
+use kit_wide::widest_call;
 use rand_chacha::ChaCha8Rng;
 use serde::Deserialize;
 
@@ -108,7 +108,7 @@ impl<T: Number> Training<T> {
         quantiser.parameters(network, gradient);
 
         let step_size = T::from_f64(step_size);
-        vectorised_call(
+        widest_call(
             #[inline(always)]
             || momentum.step(step_size, weights, gradient),
         );
@@ -276,7 +276,7 @@ impl TrainedNetwork {
                 batch.gather(examples, batches.draw(rng));
                 training.step(batch.examples(), step_size);
                 if epoch >= start {
-                    vectorised_call(
+                    widest_call(
                         #[inline(always)]
                         || average.add(&training.weights, T::ONE),
                     );

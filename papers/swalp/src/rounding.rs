@@ -7,8 +7,8 @@
 
 use std::iter::repeat;
 
-use harness_numerics::kernels::vectorised_call;
 use harness_numerics::real::Real;
+use kit_wide::widest_call;
 use rand::Rng;
 use serde::Deserialize;
 
@@ -76,9 +76,6 @@ pub trait Number: Real {
     /// Rounds to the nearest integer, with ties to even.
     #[must_use]
     fn round_ties_even(self) -> Self;
-    /// Returns the maximum, ignoring NaN.
-    #[must_use]
-    fn or_larger(self, other: Self) -> Self;
     /// Returns 1/2ᵏ for a power of two 2ᵏ. Both must be normal numbers.
     #[must_use]
     fn inverse_power(self) -> Self;
@@ -95,11 +92,6 @@ impl Number for f64 {
     #[inline(always)]
     fn round_ties_even(self) -> Self {
         self.round_ties_even()
-    }
-
-    #[inline(always)]
-    fn or_larger(self, other: Self) -> Self {
-        self.max(other)
     }
 
     #[inline(always)]
@@ -122,11 +114,6 @@ impl Number for f32 {
     #[inline(always)]
     fn round_ties_even(self) -> Self {
         self.round_ties_even()
-    }
-
-    #[inline(always)]
-    fn or_larger(self, other: Self) -> Self {
-        self.max(other)
     }
 
     #[inline(always)]
@@ -165,20 +152,11 @@ impl<T: Number> Rounder<T> {
             return;
         }
 
-        vectorised_call(
+        widest_call(
             #[inline(always)]
             || {
-                let mut largest = [T::ZERO; 8];
-                let (blocks, rest) = values.as_chunks::<8>();
-                for block in blocks {
-                    for lane in 0..8 {
-                        largest[lane] = largest[lane].or_larger(block[lane].abs());
-                    }
-                }
-                let rest = rest.iter().map(|value| value.abs());
-                let largest = largest.into_iter().chain(rest).fold(T::ZERO, T::or_larger);
-
-                let spacings = repeat(block_spacing(bits, largest));
+                column_maxima(values, 1, &mut self.spacings);
+                let spacings = repeat(block_spacing(bits, self.spacings[0]));
                 self.apply(
                     &spacings,
                     values.len(),
@@ -197,7 +175,7 @@ impl<T: Number> Rounder<T> {
         }
 
         let mut spacings = std::mem::take(&mut self.spacings);
-        vectorised_call(
+        widest_call(
             #[inline(always)]
             || {
                 column_maxima(values, columns, &mut spacings);

@@ -50,7 +50,7 @@ impl Words {
         self.filled = count.max(MIN_BUFFER).next_multiple_of(LANES);
         self.buffer.resize(self.filled.max(self.buffer.len()), 0);
 
-        harness_numerics::kernels::vectorised_call(
+        kit_wide::widest_call(
             #[inline(always)]
             || {
                 for part in 0..LANES / PART {

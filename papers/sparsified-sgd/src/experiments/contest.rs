@@ -106,7 +106,7 @@ impl Contest {
             if let Some(target) = self.target_loss
                 && (round.is_multiple_of(interval) || round == *self.rounds)
             {
-                let (loss, _) = local.model.measure(&cluster.parameters);
+                let loss = local.model.loss(&cluster.parameters);
                 if loss <= *target || loss.is_nan() {
                     return Ok(!loss.is_nan());
                 }
@@ -135,8 +135,8 @@ impl Experiment for Contest {
 
         let cost = |spent: f64| if has_arrived { spent } else { f64::INFINITY };
         let sent = cluster.bits_up();
-        let (loss, _) = training.measure(&cluster.parameters);
-        let (_, accuracy) = test.measure(&cluster.parameters);
+        let loss = training.loss(&cluster.parameters);
+        let accuracy = test.accuracy(&cluster.parameters);
         cell.scalars(&[
             ("kilobits-up", cost(1e-3 * sent)),
             (

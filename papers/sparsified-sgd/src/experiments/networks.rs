@@ -238,13 +238,11 @@ impl Training {
 
 impl Run {
     fn training_loss(&mut self) -> f64 {
-        let (loss, _) = self.model.model.measure(&self.cluster.parameters);
-        loss
+        self.model.model.loss(&self.cluster.parameters)
     }
 
     fn test_accuracy(&mut self) -> f64 {
-        let (_, accuracy) = self.test_model.measure(&self.cluster.parameters);
-        accuracy
+        self.test_model.accuracy(&self.cluster.parameters)
     }
 
     /// Trains until the end of the given epoch.

@@ -17,6 +17,7 @@ use kit_layers::linear;
 use kit_nets::loss::argmax;
 use kit_nets::{Activation, Network, gather};
 use kit_tables::Labelled;
+use kit_wide::widest_call;
 use rand::Rng;
 
 use crate::problems::classifier::CLASSES;
@@ -102,11 +103,17 @@ impl FusedClassifier {
     ) -> Self {
         let width = features + 1;
         let panels = hidden.div_ceil(LANES);
-        let mut inputs = Vec::with_capacity(examples.len() * width);
+        let mut inputs = vec![1.0; examples.len() * width];
         let mut classes = Vec::with_capacity(examples.len());
-        for (row, class) in examples {
-            inputs.extend(row.iter().map(|input| (input / scale) as f32));
-            inputs.push(1.0);
+        for (inputs, (row, class)) in inputs.chunks_exact_mut(width).zip(examples) {
+            widest_call(
+                #[inline(always)]
+                || {
+                    for (input, feature) in inputs.iter_mut().zip(row) {
+                        *input = (feature / scale) as f32;
+                    }
+                },
+            );
             classes.push(class);
         }
 
@@ -146,29 +153,40 @@ impl FusedClassifier {
             .collect()
     }
 
-    /// Returns the mean loss and the accuracy.
-    pub fn measure(&mut self, point: &[f64]) -> (f64, f64) {
+    /// Returns the mean loss.
+    pub fn loss(&mut self, point: &[f64]) -> f64 {
+        let mut columns = [ZERO; CLASSES];
+        self.mean(point, |logits, labels| {
+            let groups = logits.chunks(LANES).zip(labels.chunks(LANES));
+            groups.fold(0.0, |sum, (logits, labels)| {
+                transpose(logits, &mut columns);
+                sum + loss_and_gradient(&mut columns, labels, 1.0)
+            })
+        })
+    }
+
+    /// Returns the fraction of rows that are classified correctly.
+    pub fn accuracy(&mut self, point: &[f64]) -> f64 {
+        self.mean(point, |logits, labels| {
+            let classes = logits.iter().map(|logits| argmax(&logits[..CLASSES]) as u8);
+            classes.zip(labels).filter(|(a, b)| a == *b).count() as f64
+        })
+    }
+
+    /// Returns the mean of a metric over all rows. `sum` adds it up for some logits and their labels.
+    fn mean(&mut self, point: &[f64], mut sum: impl FnMut(&[Lanes], &[u8]) -> f64) -> f64 {
         /// The number of rows per forward pass.
         const CHUNK: usize = 48;
         self.load(point);
 
         let mut total = 0.0;
-        let mut correct = 0_u32;
         let (units, logits) = (&mut self.units[0], &mut self.logits);
         let inputs = self.inputs.chunks(CHUNK * self.width);
         for (inputs, labels) in inputs.zip(self.classes.chunks(CHUNK)) {
             self.weights.forward(inputs, self.width, units, logits);
-            for (logits, label) in logits.iter().zip(labels) {
-                correct += u32::from(argmax(&logits[..CLASSES]) == usize::from(*label));
-            }
-            let groups = logits.chunks(LANES).zip(labels.chunks(LANES));
-            total += groups.fold(0.0, |sum, (logits, labels)| {
-                sum + loss_and_gradient(&mut transpose(logits), labels, 1.0)
-            });
+            total += sum(logits, labels);
         }
-
-        let count = self.classes.len() as f64;
-        (total / count, f64::from(correct) / count)
+        total / self.classes.len() as f64
     }
 
     /// Rounds the parameters and arranges them in panels.
@@ -179,9 +197,9 @@ impl FusedClassifier {
         let panels = &mut *self.weights.first;
         let units = &mut *self.weights.second;
 
-        vectorised_call(
+        widest_call(
             #[inline(always)]
-            || {
+            move || {
                 for (input, row) in first.chunks_exact(hidden).enumerate() {
                     let (full, rest) = row.as_chunks::<LANES>();
                     for (panel, values) in full.iter().enumerate() {
@@ -191,16 +209,16 @@ impl FusedClassifier {
                         round_into(rest, &mut panels[full.len() * width + input]);
                     }
                 }
-                for (row, lanes) in second.iter().zip(&mut *units) {
-                    round_classes_into(row, lanes);
-                }
             },
         );
+        for (row, lanes) in second.iter().zip(&mut *units) {
+            round_classes_into(row, lanes);
+        }
         round_classes_into(&biases[0], &mut self.weights.biases);
 
         let transposed = self.transposed.as_chunks_mut::<CLASSES>().0;
         for (columns, units) in transposed.iter_mut().zip(units.chunks_exact(LANES)) {
-            *columns = transpose(units);
+            transpose(units, columns);
         }
     }
 
@@ -222,10 +240,11 @@ impl FusedClassifier {
         let count = self.labels.len();
         self.errors.resize(CLASSES * count, 0.0);
         let mut biases = ZERO;
+        let mut columns = [ZERO; CLASSES];
         let groups = self.logits.chunks(LANES).zip(self.labels.chunks(LANES));
         for (group, (logits, labels)) in groups.enumerate() {
             // The loss needs the examples in the lanes.
-            let mut columns = transpose(logits);
+            transpose(logits, &mut columns);
             loss_and_gradient(&mut columns, labels, 1.0);
             for lane in 0..labels.len().min(LANES) {
                 for (sum, column) in biases.iter_mut().zip(&columns) {
@@ -261,14 +280,13 @@ impl FusedClassifier {
 
     /// Adds `factor` times the gradient to `out`.
     fn add_to(&self, factor: f64, out: &mut [f64]) {
-        vectorised_call(
+        let gradient = &self.gradient;
+        let (first, second) = out.split_at_mut(self.width * self.hidden);
+        widest_call(
             #[inline(always)]
             || {
-                let gradient = &self.gradient;
-                let (first, second) = out.split_at_mut(self.width * self.hidden);
-                let panels = &*gradient.first;
+                let (factor, panels) = (factor, &*gradient.first);
                 let Self { width, hidden, .. } = *self;
-
                 for (input, row) in first.chunks_exact_mut(hidden).enumerate() {
                     let (full, rest) = row.as_chunks_mut::<LANES>();
                     for (panel, out) in full.iter_mut().enumerate() {
@@ -278,8 +296,17 @@ impl FusedClassifier {
                         add_scaled(factor, &panels[full.len() * width + input], rest);
                     }
                 }
+            },
+        );
 
-                let (second, biases) = second.as_chunks_mut::<CLASSES>().0.split_at_mut(hidden);
+        // With AVX-512, the compiler would transpose with slow gathers and scatters.
+        let (second, biases) = second
+            .as_chunks_mut::<CLASSES>()
+            .0
+            .split_at_mut(self.hidden);
+        vectorised_call(
+            #[inline(always)]
+            move || {
                 let transposed = gradient.second.as_chunks::<CLASSES>().0;
                 for (rows, columns) in second.chunks_mut(LANES).zip(transposed) {
                     for (lane, row) in (0..LANES).zip(rows) {
@@ -312,16 +339,15 @@ impl Gradients for FusedClassifier {
     }
 }
 
-/// Transposes at most [`LANES`] rows that have the classes in their lanes.
+/// Transposes at most [`LANES`] rows that have the classes in their lanes. The other lanes of `columns`
+/// keep their values.
 #[inline(always)]
-fn transpose(rows: &[Lanes]) -> [Lanes; CLASSES] {
-    let mut columns = [ZERO; CLASSES];
+fn transpose(rows: &[Lanes], columns: &mut [Lanes; CLASSES]) {
     for (lane, row) in (0..LANES).zip(rows) {
         for (column, value) in columns.iter_mut().zip(row) {
             column[lane] = *value;
         }
     }
-    columns
 }
 
 /// Converts one value per class to `f32`.
@@ -385,10 +411,11 @@ mod tests {
                 fast.descend(&mut stepped, &rows, 0.5, &mut Vec::new());
                 assert_eq!(stepped, found);
             }
-            let [found, expected] = [fast.measure(&point), plain.measure(&point)];
-            near(&[found.0, found.1], &[expected.0, expected.1], 1e-5);
+            let (loss, accuracy) = plain.measure(&point);
+            let found = [fast.loss(&point), fast.accuracy(&point)];
+            near(&found, &[loss, accuracy], 1e-5);
             point[0] = f64::NAN;
-            assert!(fast.measure(&point).0.is_nan());
+            assert!(fast.loss(&point).is_nan());
         }
     }
 }

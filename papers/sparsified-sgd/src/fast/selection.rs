@@ -3,6 +3,7 @@
 use std::array::from_fn;
 
 use harness_numerics::kernels::{axpy, vectorised_call};
+use kit_wide::widest_call;
 
 /// The mask that clears the sign bit. The remaining bits order by magnitude, with infinity and NaN
 /// last.
@@ -191,9 +192,7 @@ impl Selector {
     /// Marks at least `k` entries, including the `k` largest, in one pass over the values. The pass finds
     /// the maximum of each block, and a threshold then only reads the blocks that reach it.
     fn mark_by_block_maxima(&mut self, values: &[f64], k: usize) {
-        if !block_maxima(values, &mut self.maxima) {
-            return self.mark_candidates(values, k);
-        }
+        block_maxima(values, &mut self.maxima);
         let bound = u64::from(self.lower_bound(k)) << 32;
 
         // If the largest entries share few blocks, the previous cutoff is the tighter threshold.
@@ -245,7 +244,7 @@ impl Selector {
             length += usize::from(*maximum >= (threshold >> 32) as u32);
         }
 
-        vectorised_call(
+        widest_call(
             #[inline(always)]
             || {
                 mask[blocks.len()] = mask_word(rest, threshold as i64);
@@ -361,42 +360,26 @@ fn set_bits(mask: &[u64], occupied: &mut Vec<u32>, positions: &mut Vec<u32>) {
     );
 }
 
-/// Writes the upper 32 bits of each block's largest magnitude. Returns false if a block has a NaN,
-/// which the maximum instruction would ignore.
-fn block_maxima(values: &[f64], maxima: &mut Vec<u32>) -> bool {
-    const LANES: usize = 8;
+/// Writes the upper 32 bits of each block's largest magnitude.
+fn block_maxima(values: &[f64], maxima: &mut Vec<u32>) {
     let blocks = values.as_chunks::<WORD_BITS>().0;
     maxima.resize(blocks.len(), 0);
-    let larger = |a: f64, b: f64| if a > b { a } else { b };
-
-    vectorised_call(
+    widest_call(
         #[inline(always)]
         || {
-            let mut totals = [0.0; LANES];
             for (maximum, block) in maxima.iter_mut().zip(blocks) {
-                let (mut lanes, mut sums) = ([0.0; LANES], [0.0; LANES]);
-                for values in block.as_chunks::<LANES>().0 {
-                    for lane in 0..LANES {
-                        lanes[lane] = larger(values[lane].abs(), lanes[lane]);
-                        sums[lane] += values[lane].abs();
-                    }
-                }
-                for lane in 0..LANES {
-                    totals[lane] += sums[lane];
-                }
-                let upper = lanes.map(|lane| (lane.to_bits() >> 32) as u32);
-                *maximum = upper.into_iter().fold(0, u32::max);
+                let upper = block.iter().map(|value| (magnitude(*value) >> 32) as u32);
+                *maximum = upper.fold(0, u32::max);
             }
-            !totals.iter().sum::<f64>().is_nan()
         },
-    )
+    );
 }
 
 /// Marks the entries whose magnitude is at least `threshold`, and returns their number.
 fn mark(values: &[f64], threshold: u64, mask: &mut Vec<u64>) -> usize {
     let (blocks, rest) = values.as_chunks::<WORD_BITS>();
     mask.resize(blocks.len() + 1, 0);
-    vectorised_call(
+    widest_call(
         #[inline(always)]
         || {
             let mut count = 0;

@@ -10,7 +10,8 @@
 
 use std::array;
 
-use harness_numerics::kernels::{axpy, dot, vectorised_call};
+use harness_numerics::kernels::{axpy, dot};
+use kit_wide::widest_call;
 
 use crate::symmetric::{Band, Symmetric};
 
@@ -110,7 +111,7 @@ fn block(left: &Panel, right: &Panel) -> [[f64; WIDTH]; WIDTH] {
     let right = right.rows.get(from - right.top..).unwrap_or_default();
 
     let mut block = [[0.0; WIDTH]; WIDTH];
-    vectorised_call(
+    widest_call(
         #[inline(always)]
         || {
             let (halves, _) = block.as_chunks_mut::<HEIGHT>();
@@ -241,7 +242,7 @@ impl Lower {
             let (above, diagonal) = panel.split_at_mut(first);
             for half in [0, HEIGHT] {
                 let mut known = [[0.0; WIDTH]; HEIGHT];
-                vectorised_call(
+                widest_call(
                     #[inline(always)]
                     || add_products(above, half, above, &mut known),
                 );
@@ -270,7 +271,7 @@ impl Lower {
     /// Overwrites the panel B with the solution X of L X = B. Both are zero above row `top`, which
     /// must start a group.
     fn solve_panel(&self, top: usize, panel: &mut [[f64; WIDTH]]) {
-        vectorised_call(
+        widest_call(
             #[inline(always)]
             || {
                 // The panel holds −X in the rows solved so far, and B in the rest.

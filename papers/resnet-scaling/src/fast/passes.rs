@@ -106,13 +106,15 @@ fn branch<A: Activation, T: Real, const D: usize, const W: usize>(
     A::activate(z.as_flattened(), s.as_flattened_mut());
 }
 
-/// Writes the pairs of two rows' values.
+/// Interleaves up to four rows. Zeros replace the missing ones.
 #[inline(always)]
-fn interleave<T: Real>(first: &[T; BATCH], second: &[T; BATCH], pairs: &mut [[T; 2]; BATCH]) {
+fn interleave<T: Real>(rows: &[[T; BATCH]], quads: &mut [[T; 4]; BATCH]) {
+    let zeros = [T::ZERO; BATCH];
+    let row = |index| rows.get(index).unwrap_or(&zeros);
+    let (a, b, c, d) = (row(0), row(1), row(2), row(3));
     // With a known length, the loop would be unrolled instead of vectorised.
-    let length = black_box(BATCH);
-    for (pair, (a, b)) in pairs[..length].iter_mut().zip(first.iter().zip(second)) {
-        *pair = [*a, *b];
+    for sample in 0..black_box(BATCH).min(BATCH) {
+        quads[sample] = [a[sample], b[sample], c[sample], d[sample]];
     }
 }
 
@@ -207,12 +209,14 @@ pub struct Passes<T, const D: usize, const P: usize> {
     g: Panel<T, D>,
     /// The gradient with respect to z, and z itself in the forward pass.
     u: Panel<T, D>,
-    /// The rows of `u`, interleaved in pairs. Only the first ⌈D/2⌉ are used.
-    pairs: [[[T; 2]; BATCH]; D],
+    /// The rows of `u`, interleaved in fours. Only the first ⌈D/4⌉ are used.
+    quads: [[[T; 4]; BATCH]; D],
     /// The transpose of `u`, with the neuron index innermost.
     rows: [[T; P]; BATCH],
     /// The gradient with respect to A, in rows of length P.
     matrix_gradient: [[T; P]; D],
+    /// The gradient with respect to b.
+    bias_gradient: [T; P],
     /// The gradient with respect to the blocks of one group of layers.
     gradient: Vec<T>,
     /// The activations σ(z) of each layer.
@@ -228,9 +232,10 @@ impl<T: Real, const D: usize, const P: usize> Passes<T, D, P> {
             h: panel,
             g: panel,
             u: panel,
-            pairs: [[[T::ZERO; 2]; BATCH]; D],
+            quads: [[[T::ZERO; 4]; BATCH]; D],
             rows: [[T::ZERO; P]; BATCH],
             matrix_gradient: [[T::ZERO; P]; D],
+            bias_gradient: [T::ZERO; P],
             gradient: vec![T::ZERO; GROUP * Network::<T, D>::BLOCK],
             branches: vec![panel; depth],
         }
@@ -309,8 +314,10 @@ impl<T: Real, const D: usize, const P: usize> Passes<T, D, P> {
                 prefetch(network.block(layer - 1));
             }
             let scale_gradient = self.backward_branch::<A>(layer, network.scale(layer));
-            self.outer_product(layer % GROUP * block);
+            // The product with Aᵀ runs while the transposition's narrow stores complete.
+            self.transpose();
             add_product::<T, D, 16, false>(network.block(layer), &self.u, &mut self.g);
+            self.outer_product(layer % GROUP * block);
 
             // The lowest layer of a group completes the group's gradient.
             if layer.is_multiple_of(GROUP) {
@@ -344,17 +351,39 @@ impl<T: Real, const D: usize, const P: usize> Passes<T, D, P> {
     /// Sets u ← δ g σ′(z) and h ← h − δ s, and returns the gradient ⟨g, s⟩ with respect to δ.
     #[inline(always)]
     fn backward_branch<A: Activation>(&mut self, layer: usize, scale: T) -> T {
-        let s = &self.branches[layer];
         let mut sums = [T::ZERO; BATCH];
         for j in 0..D {
+            // A copy cannot overlap the other buffers, which spares a check for each row.
+            let s = self.branches[layer][j];
             for lane in 0..BATCH {
-                let (g, s) = (self.g[j][lane], s[j][lane]);
+                let (g, s) = (self.g[j][lane], s[lane]);
                 self.u[j][lane] = scale * g * A::slope(s);
                 self.h[j][lane] -= scale * s;
                 sums[lane] += g * s;
             }
         }
         sum_lanes(sums)
+    }
+
+    /// Sets `rows` to the transpose of u.
+    #[inline(never)]
+    fn transpose(&mut self) {
+        // Moving four neurons at a time takes a quarter of the copies.
+        widest_call(
+            #[inline(always)]
+            || {
+                for j in 0..D.div_ceil(4) {
+                    interleave(&self.u[4 * j..], &mut self.quads[j]);
+                }
+            },
+        );
+
+        // With AVX-512, this loop would compile to slow scatters.
+        for (sample, row) in self.rows.iter_mut().enumerate() {
+            for j in 0..D.div_ceil(4) {
+                row.as_chunks_mut::<4>().0[j] = self.quads[j][sample];
+            }
+        }
     }
 
     /// Sets the gradient's block at `offset` to hᵀ u and the column sums of u.
@@ -368,25 +397,13 @@ impl<T: Real, const D: usize, const P: usize> Passes<T, D, P> {
 
     #[inline(always)]
     fn sum_over_samples(&mut self, offset: usize) {
-        // Moving two neurons at a time halves the number of scalar copies.
-        for (pairs, [first, second]) in self.pairs.iter_mut().zip(self.u.as_chunks::<2>().0) {
-            interleave(first, second, pairs);
-        }
-        // Copying the last row on its own would compile to a slow scatter.
-        if D % 2 == 1 {
-            interleave(&self.u[D - 1], &[T::ZERO; BATCH], &mut self.pairs[D / 2]);
-        }
-        for (sample, row) in self.rows.iter_mut().enumerate() {
-            for j in 0..D.div_ceil(2) {
-                row.as_chunks_mut::<2>().0[j] = self.pairs[j][sample];
-            }
-        }
-
-        // The gradient of A is hᵀ u, computed in tiles of `TILE` rows and `LANES` columns.
+        // The gradient of A is hᵀ u, computed in tiles of `TILE` rows and `LANES` columns. Every tile
+        // also sums u, which is cheaper than waiting for that chain of additions on its own.
         for chunk in 0..P / LANES {
             for group in 0..D / TILE {
                 let first = group * TILE;
                 let mut sums = [[T::ZERO; LANES]; TILE];
+                let mut bias = [T::ZERO; LANES];
                 for sample in 0..BATCH {
                     let row = self.rows[sample].as_chunks::<LANES>().0[chunk];
                     for n in 0..TILE {
@@ -395,17 +412,14 @@ impl<T: Real, const D: usize, const P: usize> Passes<T, D, P> {
                             sums[n][lane] += h * row[lane];
                         }
                     }
+                    for lane in 0..LANES {
+                        bias[lane] += row[lane];
+                    }
                 }
                 for n in 0..TILE {
                     self.matrix_gradient[first + n].as_chunks_mut::<LANES>().0[chunk] = sums[n];
                 }
-            }
-        }
-
-        let mut bias_gradient = [T::ZERO; P];
-        for row in &self.rows {
-            for lane in 0..P {
-                bias_gradient[lane] += row[lane];
+                self.bias_gradient.as_chunks_mut::<LANES>().0[chunk] = bias;
             }
         }
 
@@ -414,6 +428,6 @@ impl<T: Real, const D: usize, const P: usize> Passes<T, D, P> {
         for i in 0..D {
             gradient[i].copy_from_slice(&self.matrix_gradient[i][..D]);
         }
-        gradient[D].copy_from_slice(&bias_gradient[..D]);
+        gradient[D].copy_from_slice(&self.bias_gradient[..D]);
     }
 }

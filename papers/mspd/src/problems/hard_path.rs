@@ -119,6 +119,14 @@ impl HardPath {
         }
     }
 
+    /// Gives a node's row the subgradient for its next update.
+    #[inline(always)]
+    fn set_subgradient(&self, node: usize, row: &mut TiledRow, step_size: f64) {
+        let (x, subgradient) = row.x_and_subgradient();
+        self.chain_subgradient(node, x, subgradient);
+        row.subtract_at_maximum(step_size * self.max_weights[node]);
+    }
+
     /// Returns the zero-based coordinate at which a node's coordinate pairs start: 1 on the first
     /// third of the nodes, and 0 elsewhere.
     #[inline(always)]
@@ -246,25 +254,23 @@ impl LocalFunctions for HardPath {
             for (node, row) in (first..).zip(&mut *rows) {
                 let range = node * dimension..(node + 1) * dimension;
                 row.load(&thetas[range.clone()], &anchors[range]);
+                self.set_subgradient(node, row, step_size);
             }
 
-            // Each stage runs on all rows before the next, so that their latencies overlap.
-            // A step needs the index of y's maximum, from `load` or from the previous step.
+            // Each stage waits for the previous one, so it runs one row later, behind another update.
             for m in 0..inner_steps {
                 let weights = inner_weights(m as f64);
-                for (node, row) in (first..).zip(&mut *rows) {
-                    let (x, subgradient) = row.x_and_subgradient();
-                    self.chain_subgradient(node, x, subgradient);
-                    row.subtract_at_maximum(step_size * self.max_weights[node]);
-                }
-                for row in &mut *rows {
-                    row.update(weights, step_size);
-                }
-                for row in &mut *rows {
-                    row.project(self.radius());
-                }
-                for row in &mut *rows {
-                    row.find_maximum();
+                for index in 0..rows.len() + 2 {
+                    if let Some(row) = rows.get_mut(index) {
+                        row.update(weights, step_size);
+                    }
+                    if let Some(row) = rows.get_mut(index.wrapping_sub(1)) {
+                        row.project(self.radius());
+                    }
+                    if let Some(index) = index.checked_sub(2) {
+                        rows[index].find_maximum();
+                        self.set_subgradient(first + index, &mut rows[index], step_size);
+                    }
                 }
             }
 

@@ -8,6 +8,7 @@ use std::hint::black_box;
 use harness_numerics::fused::{mul_add, sigmoid};
 use harness_numerics::kernels::inlined::axpy;
 use harness_numerics::kernels::vectorised_call;
+use kit_wide::widest_call;
 use libm::pow;
 use rand_chacha::ChaCha8Rng;
 
@@ -25,7 +26,6 @@ pub struct Terms {
 
 /// The number of schedules that run in SIMD lanes on the same samples.
 const LANES: usize = 8;
-const HALF: usize = LANES / 2;
 /// The batch size of the last schedule, whose step size is 1/L.
 const BATCH: u64 = 16;
 /// The values of a in the step size a/(bL + cμt).
@@ -40,10 +40,6 @@ pub const UNTUNED: usize = 2;
 pub const ITERATES: usize = 2 * LANES;
 
 /// One parameter under every schedule, and the sum of t times its value after step t.
-///
-/// Stores limit the speed of a step, so the sums take two terms at a time: the first [`HALF`] of
-/// the lanes in even steps, and the rest in odd steps. A batch ends in an even step, when the last
-/// lane has no pending term.
 #[derive(Clone, Copy, Debug, Default)]
 #[repr(align(64))]
 struct State {
@@ -53,7 +49,7 @@ struct State {
 
 /// The coefficients of one step, which all runs share.
 #[derive(Clone, Copy, Default)]
-#[repr(align(32))]
+#[repr(align(64))]
 struct Schedule {
     /// The step sizes η.
     rates: [f64; LANES],
@@ -115,8 +111,7 @@ impl Sgd {
     /// because each step of one run waits for the previous one.
     pub(crate) fn run_all_to(runs: &mut [Self], terms: Source<'_>, calls: u64) {
         let mut samples = vec![Draws::default(); runs.len()];
-        let mut margins = vec![[0.0; LANES]; runs.len()];
-        let mut predictions = margins.clone();
+        let mut values = vec![[0.0; LANES]; runs.len()];
         let features = terms.features();
 
         while runs[0].calls < calls {
@@ -135,24 +130,23 @@ impl Sgd {
                 #[inline(always)]
                 |width| {
                     let row = |row: u32| &features[row as usize * width..][..width];
-                    Self::take_steps(runs, &samples, count, row, &mut margins, &mut predictions);
+                    Self::take_steps(runs, &samples, count, row, &mut values);
                 },
             );
         }
     }
 
-    /// Takes `count` steps in every run. `row` returns a term's features, and the last two arguments are
-    /// buffers.
+    /// Takes `count` steps in every run. `row` returns a term's features, and `values` is a buffer
+    /// for each run's margins and then their sigmoids.
     #[inline(always)]
     fn take_steps<'a>(
         runs: &mut [Self],
         samples: &[Draws],
         count: usize,
         row: impl Fn(u32) -> &'a [f64],
-        margins: &mut [[f64; LANES]],
-        predictions: &mut [[f64; LANES]],
+        values: &mut [[f64; LANES]],
     ) {
-        for ((run, draws), margins) in runs.iter().zip(samples).zip(&mut *margins) {
+        for ((run, draws), margins) in runs.iter().zip(samples).zip(&mut *values) {
             *margins = run.margins(row(draws.rows[0]));
         }
 
@@ -163,21 +157,20 @@ impl Sgd {
         }
 
         for (step, schedule) in schedules[..count].iter().enumerate() {
-            sigmoids(margins.as_flattened(), predictions.as_flattened_mut());
+            // A loop of its own lets the long chains of the runs' sigmoids overlap.
+            for margins in &mut *values {
+                for margin in black_box(margins) {
+                    *margin = sigmoid(*margin);
+                }
+            }
+
             // The last step has no next sample, and its margins are not used.
             let next = (step + 1).min(count - 1);
-            let step_number = runs[0].calls + 1;
-            let buffers = margins.iter_mut().zip(&*predictions);
-            for ((run, draws), (margins, predictions)) in runs.iter_mut().zip(samples).zip(buffers)
-            {
+            for ((run, draws), values) in runs.iter_mut().zip(samples).zip(&mut *values) {
                 let current = row(draws.rows[step]);
                 let label = draws.labels[step];
                 let next = row(draws.rows[next]);
-                *margins = if step_number % 2 == 1 {
-                    run.step::<1>(current, label, predictions, schedule, next)
-                } else {
-                    run.step::<0>(current, label, predictions, schedule, next)
-                };
+                *values = run.step(current, label, values, schedule, next);
             }
         }
     }
@@ -195,9 +188,9 @@ impl Sgd {
     }
 
     /// Takes one step on a row of features and its label. Returns the [`Sgd::margins`] of
-    /// `next_row`, which it computes in the same pass over θ. `PARITY` is that of the step's number.
+    /// `next_row`, which it computes in the same pass over θ.
     #[inline(always)]
-    fn step<const PARITY: usize>(
+    fn step(
         &mut self,
         row: &[f64],
         label: f64,
@@ -223,7 +216,7 @@ impl Sgd {
 
         // The last schedule moves only at the end of a batch.
         short_axpy(predictions[LANES - 1] - label, row, batch);
-        if PARITY == 0 && self.calls.is_multiple_of(BATCH) {
+        if self.calls.is_multiple_of(BATCH) {
             for (State { theta, .. }, batch) in states.iter_mut().zip(batch) {
                 let gradient = *batch / BATCH as f64 + convexity * theta[LANES - 1];
                 theta[LANES - 1] -= gradient / smoothness;
@@ -234,18 +227,16 @@ impl Sgd {
         let mut margins = [0.0; LANES];
         for (state, (&feature, &next)) in states.iter_mut().zip(row.iter().zip(next_row)) {
             let State { mut theta, mut sum } = *state;
-            let previous = theta;
             for lane in 0..LANES {
                 theta[lane] = mul_add(-increment[lane], feature, decay[lane] * theta[lane]);
             }
             for lane in 0..LANES {
                 margins[lane] = mul_add(next, theta[lane], margins[lane]);
             }
-            state.theta = theta;
-            for lane in PARITY * HALF..(PARITY + 1) * HALF {
-                sum[lane] = mul_add(weight - 1.0, previous[lane], sum[lane]);
-                state.sum[lane] = mul_add(weight, theta[lane], sum[lane]);
+            for lane in 0..LANES {
+                sum[lane] = mul_add(weight, theta[lane], sum[lane]);
             }
+            *state = State { theta, sum };
         }
         margins
     }
@@ -262,12 +253,7 @@ impl Sgd {
     /// Returns the average of one parameter under one schedule, in which step t has the weight t.
     fn average(&self, state: &State, lane: usize) -> f64 {
         let t = self.calls.max(1) as f64;
-        let mut sum = state.sum[lane];
-        let has_pending_term = lane / HALF != (self.calls % 2) as usize;
-        if has_pending_term {
-            sum = mul_add(t, state.theta[lane], sum);
-        }
-        sum / (0.5 * t * (t + 1.0))
+        state.sum[lane] / (0.5 * t * (t + 1.0))
     }
 }
 
@@ -275,7 +261,7 @@ impl Sgd {
 /// loops over the features unroll.
 #[inline(always)]
 fn with_width(width: usize, mut code: impl FnMut(usize)) {
-    vectorised_call(
+    widest_call(
         #[inline(always)]
         || match width {
             5 => code(5),
@@ -283,21 +269,6 @@ fn with_width(width: usize, mut code: impl FnMut(usize)) {
             _ => code(width),
         },
     );
-}
-
-/// Writes the sigmoid of an even number of margins. Interleaving the two halves hides latency.
-#[inline(always)]
-fn sigmoids(margins: &[f64], out: &mut [f64]) {
-    let half = margins.len() / 2;
-    let (first, second) = margins.split_at(half);
-    let (first_out, second_out) = out.split_at_mut(half);
-    for ((x, y), (p, q)) in first
-        .iter()
-        .zip(second)
-        .zip(first_out.iter_mut().zip(second_out))
-    {
-        (*p, *q) = (sigmoid(*x), sigmoid(*y));
-    }
 }
 
 /// Like [`axpy`], but reads each pair before writing it, so that it vectorises when unrolled.

@@ -6,7 +6,7 @@ use harness_numerics::random::uniform_below;
 use rand::Rng;
 use rand_chacha::ChaCha8Rng;
 
-use super::{Terms, with_width};
+use super::Terms;
 use crate::problems::logistic::GroupedRows;
 
 /// The number of samples that are drawn together.
@@ -147,27 +147,21 @@ fn fill_uniform_below(rng: &mut ChaCha8Rng, bound: u32, out: &mut [u32]) {
 }
 
 impl Terms {
-    /// Samples `count` terms and writes the features and label of each to `samples`.
-    pub(super) fn draw(&self, rng: &mut ChaCha8Rng, count: u64, samples: &mut Vec<f64>) {
-        samples.resize(count as usize * (self.rows.width + 1), 0.0);
-        let features = &self.rows.features[..];
-        let mut draws = Draws::default();
+    /// Samples `count` terms and writes the indices of their rows to `rows`.
+    pub(super) fn draw(&self, rng: &mut ChaCha8Rng, count: u64, rows: &mut Vec<u32>) {
+        rows.resize(count as usize, 0);
+        for block in rows.chunks_mut(DRAWS) {
+            fill_uniform_below(rng, self.order.len() as u32, block);
+        }
+        for row in &mut *rows {
+            *row = self.order[*row as usize];
+        }
+    }
 
-        with_width(
-            self.rows.width,
-            #[inline(always)]
-            |width| {
-                for block in samples.chunks_mut(DRAWS * (width + 1)) {
-                    Source::Plain(self).draw_block(rng, block.len() / (width + 1), &mut draws);
-                    let terms = draws.rows.iter().zip(&draws.labels);
-                    for (sample, (row, label)) in block.chunks_exact_mut(width + 1).zip(terms) {
-                        sample[..width]
-                            .copy_from_slice(&features[*row as usize * width..][..width]);
-                        sample[width] = *label;
-                    }
-                }
-            },
-        );
+    /// Returns the features of one row. `width` is their number, which the caller may know as a constant.
+    #[inline(always)]
+    pub(super) fn features(&self, row: u32, width: usize) -> &[f64] {
+        &self.rows.features[row as usize * width..][..width]
     }
 }
 

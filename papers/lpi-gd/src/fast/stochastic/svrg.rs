@@ -105,8 +105,8 @@ impl Svrg {
         vectorised_call(
             #[inline(always)]
             || {
-                for row in samples.chunks_exact(self.theta.len() + 1) {
-                    self.step(row);
+                for row in &samples {
+                    self.step(terms.features(*row, self.theta.len()));
                 }
             },
         );

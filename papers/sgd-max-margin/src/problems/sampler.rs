@@ -2,8 +2,14 @@
 
 use harness_cell::AxisError;
 use harness_numerics::random::{select_front, shuffle, uniform, uniform_below};
+use rand::RngExt;
 use rand_chacha::ChaCha8Rng;
 use serde::{Deserialize, Serialize};
+
+/// The number of rows that are drawn at a time, which is also the most that a rejection repeats.
+const DRAWS: usize = 256;
+/// The fewest rows for which drawing them together pays.
+const MIN_DRAWS: u32 = 64;
 
 /// The sampling order. All but the first two use every row once per epoch.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -81,9 +87,14 @@ impl Sampler {
         match self.order {
             // The adverse order depends on the margins, so `Descent` applies it.
             Order::Cyclic | Order::Adverse | Order::FullBatch => {}
-            Order::WithReplacement if self.batch == 1 => {
+            Order::WithReplacement if self.batch == 1 && count < MIN_DRAWS => {
                 for row in &mut self.epoch {
                     *row = uniform_below(rng, count);
+                }
+            }
+            Order::WithReplacement if self.batch == 1 => {
+                for rows in self.epoch.chunks_mut(DRAWS) {
+                    draw_uniform(count, rng, rows);
                 }
             }
             Order::WithReplacement => {
@@ -103,6 +114,24 @@ impl Sampler {
     }
 }
 
+/// Fills `rows` with the draws of [`uniform_below`]. Taking the random words together is faster,
+/// and a word is seldom rejected.
+fn draw_uniform(count: u32, rng: &mut ChaCha8Rng, rows: &mut [u32]) {
+    let start = rng.get_word_pos();
+    rng.fill(rows);
+    let mut may_reject = false;
+    for row in &mut *rows {
+        let product = u64::from(*row) * u64::from(count);
+        *row = (product >> 32) as u32;
+        may_reject |= (product as u32) < count;
+    }
+
+    if may_reject {
+        rng.set_word_pos(start);
+        rows.fill_with(|| uniform_below(rng, count));
+    }
+}
+
 /// Draws row n of N with a weight of 1 + 2n/(N − 1), by rejection sampling.
 #[inline]
 fn draw_skewed(count: u32, rng: &mut ChaCha8Rng) -> u32 {
@@ -114,6 +143,29 @@ fn draw_skewed(count: u32, rng: &mut ChaCha8Rng) -> u32 {
         let weight = 1.0 + 2.0 * f64::from(row) / last_row;
         if uniform(rng, 0.0, MAX_WEIGHT) < weight {
             return row;
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use rand::SeedableRng;
+
+    use super::*;
+
+    #[test]
+    fn drawing_rows_together_keeps_the_stream() {
+        // The larger counts reject some or many of the words.
+        for count in [1, 150, 30_000_000, 3_000_000_000] {
+            let [mut together, mut singly] = [1; 2].map(ChaCha8Rng::seed_from_u64);
+            for length in 0..200 {
+                let mut rows = vec![0; length];
+                draw_uniform(count, &mut together, &mut rows);
+                for row in rows {
+                    assert_eq!(row, uniform_below(&mut singly, count));
+                }
+                assert_eq!(together, singly);
+            }
         }
     }
 }

@@ -191,8 +191,8 @@ fn a_networks_step_is_its_gradient() {
         (loss(-1e-6) - loss(1e-6)) / 2e-6
     };
     for (index, unit) in (0..5 * UNITS).map(|it| (it / UNITS, it % UNITS)) {
-        let slope = slope(&|network, h| network.hidden[index][unit] += h);
-        let moved = moved.hidden[index][unit] - network.hidden[index][unit];
+        let slope = slope(&|network, h| network.hidden[index].0[unit] += h);
+        let moved = moved.hidden[index].0[unit] - network.hidden[index].0[unit];
         assert!((moved - slope).abs() < 1e-8);
     }
     for unit in 0..UNITS {

@@ -2,7 +2,6 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::rules::selection;
 use crate::axes::Axes;
 use crate::claims::{Group, groups};
 use crate::diagnostics::list;
@@ -182,10 +181,23 @@ pub fn pooled(points: &[Axes], figure: &Figure) -> BTreeSet<String> {
     }
 
     let drawn = points.iter().filter(|point| figure.select.takes(point));
-    selection::groups(drawn, &distinguishing)
+    group_points(drawn, &distinguishing)
         .into_values()
         .flat_map(|points| varying_axes(points.into_iter()))
         .collect()
+}
+
+/// Groups points by the values of some axes.
+pub(super) fn group_points<'a>(
+    points: impl IntoIterator<Item = &'a Axes>,
+    by: &[&str],
+) -> BTreeMap<Axes, Vec<&'a Axes>> {
+    let mut groups: BTreeMap<Axes, Vec<&Axes>> = BTreeMap::new();
+    for point in points {
+        let label = point.only(by.iter().copied());
+        groups.entry(label).or_default().push(point);
+    }
+    groups
 }
 
 /// Returns the axes that vary among these points.

@@ -9,8 +9,8 @@ use std::collections::BTreeSet;
 
 use super::axes;
 use super::claim::ClaimDraft;
+use super::experiment::ExperimentDraft;
 use super::keys::HELD_OUT;
-use super::paper::Draft;
 use super::reader::{Node, Table, forbid};
 use super::test::TestDraft;
 use crate::diagnostics::Problem;
@@ -19,8 +19,14 @@ use crate::model::{ExperimentSpec, HeldOutProblem, NewValues, TestName};
 const KEY: &str = "held-out";
 const MAX_REPLICATES: i64 = 100_000;
 
+/// The parts of a manifest that a problem can name.
+pub(super) struct Declared<'d, 'a> {
+    pub(super) experiments: &'d [ExperimentDraft<'a>],
+    pub(super) claims: &'d [ClaimDraft<'a>],
+}
+
 /// Reads the problems; `None` if the manifest lacks the key.
-pub(super) fn read(file: &Table<'_>, declared: &Draft<'_>) -> Option<Vec<HeldOutProblem>> {
+pub(super) fn read(file: &Table<'_>, declared: &Declared<'_, '_>) -> Option<Vec<HeldOutProblem>> {
     file.get(KEY)?;
     if file.node.has("race") || file.node.has("study") {
         let reason = "is only for papers, not for a race or a study";
@@ -33,7 +39,7 @@ pub(super) fn read(file: &Table<'_>, declared: &Draft<'_>) -> Option<Vec<HeldOut
     Some(problems.collect())
 }
 
-fn problem(table: &Table<'_>, declared: &Draft<'_>) -> HeldOutProblem {
+fn problem(table: &Table<'_>, declared: &Declared<'_, '_>) -> HeldOutProblem {
     let node = table.node;
     let ((tests, guards), are_tests_valid) = node.problems.track(|| {
         let tests = test_names(table.get("tests"), declared, &BTreeSet::new());
@@ -74,7 +80,7 @@ fn problem(table: &Table<'_>, declared: &Draft<'_>) -> HeldOutProblem {
 /// Reads `tests` or `guards`. None may be among those that are `taken`.
 fn test_names(
     node: Option<Node<'_>>,
-    declared: &Draft<'_>,
+    declared: &Declared<'_, '_>,
     taken: &BTreeSet<TestName>,
 ) -> BTreeSet<TestName> {
     let mut names = BTreeSet::new();
@@ -84,7 +90,7 @@ fn test_names(
     }
 
     for item in node.items() {
-        let Some((claim, tests)) = named_tests(item, &declared.claims) else {
+        let Some((claim, tests)) = named_tests(item, declared.claims) else {
             continue;
         };
         for TestDraft { test, .. } in tests {
@@ -138,10 +144,10 @@ fn named_tests<'d, 'a>(
 /// Returns the experiments that a problem's tests and guards read.
 fn tested_experiments<'d>(
     problem: &HeldOutProblem,
-    declared: &'d Draft<'_>,
+    declared: &Declared<'d, '_>,
 ) -> Vec<&'d ExperimentSpec> {
     let mut names = BTreeSet::new();
-    for claim in &declared.claims {
+    for claim in declared.claims {
         let tests = claim.tests.iter().map(|draft| &draft.test);
         let read = tests.filter(|test| problem.reads(&claim.claim.id, &test.name));
         names.extend(read.map(|test| test.experiment.as_str()));

@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use super::coverage::{self, find_claim};
 use super::grids::{Grids, Subject, size_list};
 use super::metric::{Use, metric};
 use super::selection::{AmbiguousCells, axis};
@@ -95,7 +96,7 @@ fn check_placements(draft: &Draft<'_>, paper: Node<'_>) {
 }
 
 fn check_answer(draft: &Draft<'_>, grids: &Grids, answer: &Answer, node: Node<'_>) {
-    super::coverage::claims(draft, &answer.claims, node.child("claims"));
+    coverage::claims(draft, &answer.claims, node.child("claims"));
     check_sentences(draft, grids, &answer.says, node.child("says"));
 }
 
@@ -158,20 +159,6 @@ fn check_passage(draft: &Draft<'_>, grids: &Grids, passage: &Sentence, location:
             }
         }
     }
-}
-
-/// Returns the claim with this id, or reports that it is unknown.
-pub(super) fn find_claim<'a>(
-    draft: &'a Draft<'a>,
-    id: &str,
-    location: Node<'_>,
-) -> Option<&'a ClaimDraft<'a>> {
-    let claim = draft.claims.iter().find(|draft| draft.claim.id == id);
-    if claim.is_none() {
-        let ids = draft.claims.iter().map(|draft| draft.claim.id.as_str());
-        location.unknown("claim", id, ids);
-    }
-    claim
 }
 
 fn check_quantity(draft: &Draft<'_>, grids: &Grids, quantity: &Quantity, location: Node<'_>) {

@@ -1,7 +1,7 @@
 //! Validates the claim ids in `[[coverage]]` and `[[deviation]]`.
 
-use super::answers::find_claim;
 use super::unique;
+use crate::manifest::claim::ClaimDraft;
 use crate::manifest::paper::Draft;
 use crate::manifest::reader::Node;
 
@@ -29,4 +29,18 @@ pub(super) fn claims(draft: &Draft<'_>, named: &[String], locations: Node<'_>) {
     for (id, location) in locations.zip(named) {
         find_claim(draft, id, location);
     }
+}
+
+/// Returns the claim with this id, or reports that it is unknown.
+pub(super) fn find_claim<'a>(
+    draft: &'a Draft<'a>,
+    id: &str,
+    location: Node<'_>,
+) -> Option<&'a ClaimDraft<'a>> {
+    let claim = draft.claims.iter().find(|draft| draft.claim.id == id);
+    if claim.is_none() {
+        let ids = draft.claims.iter().map(|draft| draft.claim.id.as_str());
+        location.unknown("claim", id, ids);
+    }
+    claim
 }

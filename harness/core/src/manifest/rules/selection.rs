@@ -1,12 +1,12 @@
 //! Axes and the cells that a figure, table or test selects.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 use super::grids::{Subject, size_list};
 use crate::axes::Axes;
 use crate::diagnostics::{Problem, list};
 use crate::manifest::reader::Node;
-use crate::manifest::variation::varying_axes;
+use crate::manifest::variation::{group_points, varying_axes};
 use crate::model::{Choice, Selection};
 use crate::size::Size;
 use crate::value::Value;
@@ -119,19 +119,6 @@ pub(super) fn selection(
     empty.is_empty()
 }
 
-/// Groups points by the values of some axes.
-pub(in crate::manifest) fn groups<'a>(
-    points: impl IntoIterator<Item = &'a Axes>,
-    by: &[&str],
-) -> BTreeMap<Axes, Vec<&'a Axes>> {
-    let mut groups: BTreeMap<Axes, Vec<&Axes>> = BTreeMap::new();
-    for point in points {
-        let label = point.only(by.iter().copied());
-        groups.entry(label).or_default().push(point);
-    }
-    groups
-}
-
 /// A group of several cells where exactly one is required.
 pub(super) struct AmbiguousCells {
     sizes: Vec<Size>,
@@ -152,7 +139,7 @@ impl AmbiguousCells {
             free: BTreeSet::new(),
         };
         for (size, points) in selected {
-            let groups = groups(points, by);
+            let groups = group_points(points, by);
             let Some(largest) = groups.values().max_by_key(|group| group.len()) else {
                 continue;
             };

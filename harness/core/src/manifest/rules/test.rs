@@ -3,13 +3,14 @@
 use super::grids::{Subject, size_list};
 use super::metric::{self, Use};
 use super::recorded;
-use super::selection::{self, AmbiguousCells, groups};
+use super::selection::{self, AmbiguousCells};
 use crate::axes::Axes;
 use crate::claims::validate_replicates;
 use crate::diagnostics::Problem;
 use crate::grid;
 use crate::manifest::reader::Node;
 use crate::manifest::test::TestDraft;
+use crate::manifest::variation::group_points;
 use crate::model::{At, Combine, Reading, Statistic, Test};
 use crate::size::Size;
 
@@ -183,9 +184,9 @@ fn check_along_axis(
     let each: Vec<&str> = test.each.iter().map(String::as_str).collect();
     let mut sizes = Vec::new();
     for (size, points) in subject.selected(&test.select) {
-        let has_single_value = groups(points, &each)
+        let has_single_value = group_points(points, &each)
             .into_values()
-            .any(|group| groups(group, &[axis]).len() < 2);
+            .any(|group| group_points(group, &[axis]).len() < 2);
         if has_single_value {
             sizes.push(size);
         }
@@ -234,9 +235,9 @@ fn check_comparison(
         let mut matching = Vec::new();
         let mut incomplete_sizes = Vec::new();
         for (size, mut points) in subject.selected(&test.select) {
-            let group_count = groups(points.iter().copied(), &each).len();
+            let group_count = group_points(points.iter().copied(), &each).len();
             points.retain(|point| grid::has(point, side));
-            if groups(points.iter().copied(), &each).len() < group_count {
+            if group_points(points.iter().copied(), &each).len() < group_count {
                 incomplete_sizes.push(size);
             }
             matching.push((size, points));

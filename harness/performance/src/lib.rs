@@ -15,6 +15,7 @@ pub mod error;
 pub mod estimates;
 mod files;
 pub mod history;
+mod input;
 pub mod instructions;
 mod kernels;
 pub mod limits;

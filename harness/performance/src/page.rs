@@ -7,13 +7,13 @@ use serde::Serialize;
 
 use crate::PerformanceError;
 use crate::chart::Chart;
-use crate::history::{History, Row};
+use crate::history::Row;
+pub use crate::input::Input;
 use crate::instructions::{ALLOWED_GROWTH, Counts};
 use crate::kernels::{self, BenchmarkGroup, group_and_name};
 use crate::limits::{Limits, MACHINE};
-use crate::notes::{self, Note, RenderedNote};
+use crate::notes::{self, RenderedNote};
 use crate::origin::{self, Origin};
-use crate::peers::PeerTime;
 use crate::regression::Regression;
 use crate::revisions;
 use crate::seconds::ExperimentSeconds;
@@ -31,21 +31,6 @@ const PAGES: [(&str, &str); 4] = [
     ),
     ("times.md", include_str!("../templates/times.md.j2")),
 ];
-
-/// The inputs of the report.
-#[derive(Clone, Debug)]
-pub struct Input<'a> {
-    /// The benchmark history.
-    pub history: &'a History,
-    /// The committed instruction counts.
-    pub instructions: &'a Counts,
-    /// The papers' notes.
-    pub notes: &'a [Note],
-    /// The running time of each experiment.
-    pub seconds: &'a [ExperimentSeconds],
-    /// Timings of the same work in other programs.
-    pub peers: &'a [PeerTime],
-}
 
 /// The rendered report with the origins of its measurements.
 #[derive(Debug)]

@@ -5,7 +5,7 @@ use std::path::Path;
 
 use serde::{Deserialize, Serialize};
 
-use crate::page::Input;
+use crate::input::Input;
 use crate::peers::Compared;
 use crate::revisions::{Histories, PaperHistory, Ratio, Row, geometric_mean};
 use crate::{PerformanceError, table};

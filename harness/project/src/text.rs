@@ -20,6 +20,14 @@ pub fn count(number: usize, thing: &str) -> String {
     format!("{number} {thing}{plural}")
 }
 
+/// Splits `EXPERIMENT.AXIS` or `AXIS`.
+pub(crate) fn split_experiment(name: &str) -> (Option<String>, &str) {
+    match name.split_once('.') {
+        Some((experiment, axis)) => (Some(experiment.to_owned()), axis),
+        None => (None, name),
+    }
+}
+
 /// Splits at commas. A comma after a backslash is part of the value.
 pub(crate) fn split(values: &str) -> Vec<String> {
     const HIDDEN: &str = "\u{0}";

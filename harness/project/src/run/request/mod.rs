@@ -17,8 +17,7 @@ use harness_race::entries::Entrants;
 
 use self::extension::Extension;
 use crate::error::usage_error;
-use crate::run::variant::split_experiment;
-use crate::text::split;
+use crate::text::{split, split_experiment};
 
 /// The cells to run and where to report them. Each field is the `run` option of the same name.
 ///

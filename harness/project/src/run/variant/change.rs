@@ -12,7 +12,7 @@ use crate::error::{unknown, usage_error};
 use crate::optional::own_data::{DataArgument, reads};
 use crate::optional::study::spelling;
 use crate::run::request::RunRequest;
-use crate::text::{separate_sets, split};
+use crate::text::{separate_sets, split, split_experiment};
 use crate::workspace::{LoadedPaper, Project};
 
 /// One requested change.
@@ -289,12 +289,4 @@ fn has_axis(manifest: &Manifest, spec: &ExperimentSpec, axis: &str) -> bool {
     let mut controls = manifest.claims.iter().flat_map(|claim| &claim.controls);
     let added = (spec.name.clone(), axis.to_owned());
     spec.axis_names().contains(&axis) || controls.any(|control| control.adds.contains(&added))
-}
-
-/// Splits `EXPERIMENT.AXIS` or `AXIS`.
-pub(crate) fn split_experiment(name: &str) -> (Option<String>, &str) {
-    match name.split_once('.') {
-        Some((experiment, axis)) => (Some(experiment.to_owned()), axis),
-        None => (None, name),
-    }
 }

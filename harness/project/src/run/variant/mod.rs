@@ -23,7 +23,7 @@ mod tuning;
 mod unknown;
 
 pub(crate) use self::record::files;
-pub(crate) use change::{ManifestChange, split_experiment};
+pub(crate) use change::ManifestChange;
 pub(crate) use description::mark_as_variant;
 pub(crate) use editor::{apply_changes, check_experiment};
 pub use record::record;

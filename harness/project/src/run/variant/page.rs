@@ -14,7 +14,7 @@ use crate::optional::own_data::{Descriptions, reads_any};
 use crate::run::request::RunRequest;
 use crate::run::request::extension::Extension;
 use crate::run::request::selection::Selected;
-use crate::text::count;
+use crate::text::{count, split_experiment};
 use crate::workspace::Project;
 
 /// The number of experiments that the page shows, unless they were swept.
@@ -139,7 +139,7 @@ fn changes(original: &Manifest, request: &RunRequest) -> Vec<String> {
 /// Returns the paper's own values of the axis that `--set` names, if all selected experiments have the same.
 fn reference_values(original: &Manifest, request: &RunRequest, set: &str) -> Option<String> {
     let name = set.split_once('=')?.0;
-    let (only, axis) = super::split_experiment(name);
+    let (only, axis) = split_experiment(name);
     let only = only.as_deref().or(request.experiment.as_deref());
     // The experiment for a user's table has values of its own.
     if only.is_none() && !request.data.is_empty() {

@@ -379,7 +379,8 @@ fn block_maxima(values: &[f64], maxima: &mut Vec<u32>) {
 fn mark(values: &[f64], threshold: u64, mask: &mut Vec<u64>) -> usize {
     let (blocks, rest) = values.as_chunks::<WORD_BITS>();
     mask.resize(blocks.len() + 1, 0);
-    widest_call(
+    // On long vectors, this pass is slower with AVX-512.
+    vectorised_call(
         #[inline(always)]
         || {
             let mut count = 0;

@@ -53,6 +53,9 @@ impl CellContext<'_> {
     /// `step` performs one step, and `measure` returns the metrics at a checkpoint, such as
     /// `[("loss", loss), …]`. If a step returns an [`End`], the run stops without recording again.
     ///
+    /// If the cell has [marked](CellContext::timed) its set-up, `--time` counts the steps too. It
+    /// never counts `measure`.
+    ///
     /// # Errors
     /// Fails if the run is interrupted or a metric is recorded inconsistently.
     pub fn run_steps<S, R: AfterStep, M: AsRef<[(&'static str, f64)]>>(
@@ -118,12 +121,18 @@ impl<S> StepLoop<'_, '_, S> {
         measure: &mut impl FnMut(&mut S, u64) -> M,
         save: impl Fn(&Self) -> Result<(), CellError>,
     ) -> CellResult {
+        let marks = self.cell.marks();
+        // Without an earlier mark, the time would silently omit the method's set-up.
+        let are_steps_timed = marks.has_counted();
+        let _evaluation = marks.count(false);
+
         for &checkpoint in self.cell.checkpoints() {
             // Checkpoints up to the snapshot have already been recorded.
             if checkpoint < self.done || (checkpoint == self.done && self.done > 0) {
                 continue;
             }
 
+            let steps = marks.count(are_steps_timed && self.done < checkpoint);
             while self.done < checkpoint {
                 self.cell.check_stop()?;
                 let end = step(self).end();
@@ -135,6 +144,7 @@ impl<S> StepLoop<'_, '_, S> {
                     save(self)?;
                 }
             }
+            drop(steps);
 
             let metrics = measure(self.state, checkpoint);
             self.cell.at(checkpoint, metrics.as_ref())?;
@@ -161,6 +171,7 @@ mod tests {
     use crate::seeds::Streams;
     use crate::setup::Unshared;
     use crate::snapshots::Snapshots;
+    use crate::timing::Stopwatch;
 
     /// Saves every snapshot and requests a stop after a given number.
     #[derive(Default)]
@@ -186,8 +197,40 @@ mod tests {
         }
     }
 
+    /// Writes `[` and `]` around the counted work, and the step of each recording.
+    #[derive(Default)]
+    struct Trace(RefCell<String>);
+
+    impl Trace {
+        fn write(&self, text: &str) {
+            self.0.borrow_mut().push_str(text);
+        }
+    }
+
+    impl Stopwatch for Trace {
+        fn start(&self) {
+            self.write("[");
+        }
+
+        fn stop(&self) {
+            self.write("]");
+        }
+
+        fn lap(&self, step: u64) {
+            self.write(&step.to_string());
+        }
+    }
+
     fn with_cell<T>(
         store: &MemorySnapshots,
+        work: impl FnOnce(&CellContext<'_>) -> T,
+    ) -> (T, Records) {
+        with_timed_cell(store, &Trace::default(), work)
+    }
+
+    fn with_timed_cell<T>(
+        store: &MemorySnapshots,
+        trace: &Trace,
         work: impl FnOnce(&CellContext<'_>) -> T,
     ) -> (T, Records) {
         let cell = Cell {
@@ -209,7 +252,7 @@ mod tests {
             sharing: &Unshared,
             shares: &[],
         };
-        let context = CellContext::new(inputs, Recorder::new(&store.stop));
+        let context = CellContext::new(inputs, Recorder::new(&store.stop)).with_stopwatch(trace);
         let result = work(&context);
         (result, context.finish())
     }
@@ -237,6 +280,36 @@ mod tests {
         });
         assert_eq!(result, Ok(Outcome::Diverged { step: 5 }));
         assert_eq!(records.curves["x"].steps, [0, 1, 3]);
+    }
+
+    /// Returns the trace of `work`, which receives a loop of steps `s` and evaluations `e`.
+    fn trace_of(work: impl FnOnce(&CellContext<'_>, &Trace, &dyn Fn())) -> String {
+        let trace = Trace::default();
+        with_timed_cell(&MemorySnapshots::default(), &trace, |cell| {
+            let measure = |(): &mut (), _| {
+                trace.write("e");
+                [("x", 0.0)]
+            };
+            work(cell, &trace, &|| {
+                let result = cell.run_steps(&mut (), |()| trace.write("s"), measure);
+                assert_eq!(result, Ok(Outcome::Done));
+            });
+        });
+        trace.0.into_inner()
+    }
+
+    #[test]
+    fn steps_count_only_after_a_mark_and_evaluation_never_does() {
+        assert_eq!(trace_of(|_, _, steps| steps()), "e0se1sse3sssse7");
+
+        let after_a_set_up = trace_of(|cell, trace, steps| {
+            cell.timed(|| cell.timed(|| trace.write("u")));
+            steps();
+        });
+        assert_eq!(after_a_set_up, "[u]e0[s]e1[ss]e3[ssss]e7");
+
+        let inside_a_mark = trace_of(|cell, _, steps| cell.timed(steps));
+        assert_eq!(inside_a_mark, "[]e0[s]e1[ss]e3[ssss]e7[]");
     }
 
     #[test]

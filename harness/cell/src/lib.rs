@@ -20,6 +20,7 @@ pub mod running;
 pub mod seeds;
 pub mod setup;
 pub mod snapshots;
+pub mod timing;
 pub mod user_file;
 pub mod value;
 

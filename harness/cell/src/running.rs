@@ -15,6 +15,7 @@ use crate::recorder::Recorder;
 use crate::seeds::Streams;
 use crate::setup::{SetupRunner, Sharing};
 use crate::snapshots::Snapshots;
+use crate::timing::{Marks, Stopwatch};
 
 /// The inputs that the harness provides to a cell.
 pub struct CellInputs<'a> {
@@ -39,6 +40,7 @@ pub struct CellInputs<'a> {
 pub struct CellContext<'a> {
     inputs: CellInputs<'a>,
     recorder: RefCell<Recorder<'a>>,
+    marks: Marks<'a>,
 }
 
 impl<'a> CellContext<'a> {
@@ -47,7 +49,15 @@ impl<'a> CellContext<'a> {
         Self {
             inputs,
             recorder: RefCell::new(recorder),
+            marks: Marks::default(),
         }
+    }
+
+    /// Makes this the context of a timed replay, which reports its marks to `stopwatch`.
+    #[must_use]
+    pub fn with_stopwatch(mut self, stopwatch: &'a dyn Stopwatch) -> Self {
+        self.marks = Marks::new(stopwatch);
+        self
     }
 
     /// Returns the zero-based replicate index.
@@ -116,6 +126,7 @@ impl<'a> CellContext<'a> {
     /// # Errors
     /// Fails if `step` does not increase or the run is interrupted.
     pub fn at(&self, step: u64, values: &[(&str, f64)]) -> Result<(), CellError> {
+        self.marks.lap(step);
         self.recorder.borrow_mut().at(step, values)
     }
 
@@ -169,6 +180,10 @@ impl<'a> CellContext<'a> {
     /// Returns the axis whose value is the last recorded step.
     pub(crate) const fn schedule_axis(&self) -> Option<&'a str> {
         self.inputs.schedule_axis
+    }
+
+    pub(crate) const fn marks(&self) -> &Marks<'a> {
+        &self.marks
     }
 
     pub(crate) const fn streams(&self) -> &Streams<'a> {

@@ -83,12 +83,13 @@ impl Experiment for Demo {
         let mut sampler = Sampler::new(order, SAMPLES, self.batch.size(), cell.stream("order")?);
 
         // The method's stream is separate, so that all methods see the same batches.
-        let mut run_epoch = (self.method)(self, cell.substream("order", "method")?);
+        let own_stream = cell.substream("order", "method")?;
+        let mut run_epoch = cell.timed(|| (self.method)(self, own_stream));
         let mut w = Col::<f64>::zeros(x.ncols());
         for epoch in 1..=cell.last_step() {
             cell.check_stop()?;
             let indices: Vec<usize> = sampler.next_epoch().iter().map(|&i| i as usize).collect();
-            w = run_epoch(&x, &y, &indices, w);
+            w = cell.timed(|| run_epoch(&x, &y, &indices, w));
             if !w.norm_l2().is_finite() {
                 return Ok(Outcome::Diverged { step: epoch });
             }

@@ -105,12 +105,13 @@ impl Experiment for Demo {
         };
 
         // The method's stream is separate, so that all methods see the same batches.
-        let mut take_step = (self.method)(self, cell.substream("batch", "method")?);
+        let own_stream = cell.substream("batch", "method")?;
+        let mut take_step = cell.timed(|| (self.method)(self, own_stream));
         let mut v = Col::zeros(PARAMETERS);
         let mut bits = 0;
         for step in 1..=cell.last_step() {
             cell.check_stop()?;
-            bits += take_step(&mut v, &mut g);
+            bits += cell.timed(|| take_step(&mut v, &mut g));
             if cell.checkpoints().contains(&step) {
                 let (loss, _) = loss_and_gradient(&rows, &v);
                 if !loss.is_finite() {

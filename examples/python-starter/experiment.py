@@ -10,8 +10,10 @@ def descent(cell: worker.Cell, method: str, step_size: float, steps: int) -> Non
     rng = np.random.default_rng(cell.seeds["noise"])
     x, average = np.ones(20), np.zeros(20)
     for step in range(1, steps + 1):
-        x -= step_size * (x + rng.standard_normal(20))
-        average += (x - average) / step
+        with cell.timed():  # the method's own work, which `--time` measures
+            x -= step_size * (x + rng.standard_normal(20))
+            if method == "averaged":
+                average += (x - average) / step
         if step in cell.checkpoints:
             answer = average if method == "averaged" else x
             cell.at(step, loss=answer @ answer / 2)

@@ -32,6 +32,7 @@ mod study;
 mod summary;
 mod suspect;
 mod sweep;
+mod timing;
 mod tuning;
 mod verdicts;
 mod wrap;

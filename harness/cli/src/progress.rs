@@ -131,13 +131,20 @@ impl Observer for TerminalObserver {
 /// Returns the number of cells that each paper has to run, and their expected CPU time.
 fn pending_by_paper<'a>(batch: &'a Batch<'_, '_>) -> BTreeMap<&'a str, (usize, Option<Duration>)> {
     let mut papers = BTreeMap::new();
-    for job in batch.plan.misses() {
+    for job in batch.plan.jobs() {
+        let runs = match batch.purpose {
+            Purpose::Timing { rounds } => rounds.saturating_add(1),
+            _ if job.is_hit() => continue,
+            _ => 1,
+        };
         let (cells, expected) = papers
             .entry(job.cell.paper.as_str())
             .or_insert((0, Some(Duration::ZERO)));
-        *cells += 1;
+        *cells += runs as usize;
         // A single cell without an estimate may take as long as all the others.
-        *expected = expected.zip(job.estimate).map(|(sum, next)| sum + next);
+        *expected = expected
+            .zip(job.estimate)
+            .map(|(sum, next)| sum + next * runs);
     }
     papers
 }

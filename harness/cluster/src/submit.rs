@@ -61,6 +61,11 @@ pub fn submit(project: &Project, request: &SubmitRequest) -> Result<Submission> 
     if request.shards == 0 {
         return usage_error("--shards 0: expected at least 1");
     }
+    if request.run.time.is_some() {
+        return usage_error(
+            "--time cannot be submitted, because all times must come from one machine; submit without it, and then use `run --time`",
+        );
+    }
     if request.run.until_decided {
         return usage_error(
             "--until-decided cannot be submitted: each look depends on the last; use `run`",

@@ -16,6 +16,7 @@ pub mod run;
 pub mod shell;
 pub mod size;
 pub mod statistics;
+pub mod timing;
 pub mod tuning;
 mod verdict;
 

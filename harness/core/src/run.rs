@@ -18,6 +18,30 @@ pub const fn has_results(outcome: &Outcome) -> bool {
     !matches!(outcome, Outcome::Skipped { .. } | Outcome::Failed { .. })
 }
 
+/// Names the first metric in which two runs of a cell differ, or else their outcome; `None` if they have the same bits.
+pub fn difference(one: &Run, other: &Run) -> Option<String> {
+    let bits = |run: &Run, name: &String| {
+        let scalar = run.records.scalars.get(name).map(|value| value.to_bits());
+        let points = run
+            .records
+            .curves
+            .get(name)
+            .into_iter()
+            .flat_map(Curve::points);
+        let points = points.map(|(step, value)| (step, value.to_bits()));
+        (scalar, points.collect::<Vec<_>>())
+    };
+
+    // A target's scalar is derived from a curve, so the curves come first.
+    let records = [&one.records, &other.records];
+    let curves = records.iter().flat_map(|it| it.curves.keys());
+    let mut names = curves.chain(records.iter().flat_map(|it| it.scalars.keys()));
+    match names.find(|name| bits(one, name) != bits(other, name)) {
+        Some(name) => Some(format!("the metric `{name}`")),
+        None => (one.outcome != other.outcome).then(|| "the outcome".to_owned()),
+    }
+}
+
 /// Finished cells, ordered by paper, experiment, axes and replicate.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct RunTable(Vec<Run>);
@@ -33,6 +57,12 @@ impl RunTable {
     /// Returns all runs in order.
     pub fn runs(&self) -> &[Run] {
         &self.0
+    }
+
+    /// Returns the runs of one experiment, whose records may be changed.
+    pub(crate) fn of_experiment_mut(&mut self, name: &str) -> impl Iterator<Item = &mut Run> {
+        let runs = self.0.iter_mut();
+        runs.filter(move |run| *run.cell.experiment == *name)
     }
 
     /// Returns the runs without the pilots of tuned experiments, which no estimate may include.

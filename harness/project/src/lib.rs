@@ -74,6 +74,7 @@ pub use records::verify::{Verification, VerifyRequest};
 pub use run::explain::Miss;
 pub use run::request::extension::{CheckedExtension, Extension};
 pub use run::request::{GeneratedManifest, RunRequest, axes, selection, variant_name};
+pub use run::timing::{TimingPlan, TimingRounds};
 pub use run::{PaperRun, Reference, RunOutcome, RunPlan, execution, variant};
 pub use workspace::config::{Config, Release};
 pub use workspace::featured::CORE;

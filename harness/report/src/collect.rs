@@ -4,6 +4,7 @@ use harness_core::claims::Measurement;
 use harness_core::manifest::Manifest;
 use harness_core::run::RunTable;
 use harness_core::size::Size;
+use harness_core::timing::Rounds;
 use harness_formats::claims::ordered;
 use harness_formats::outcomes::CellRow;
 use harness_formats::reduce::ExperimentRuns;
@@ -41,13 +42,19 @@ pub fn collect(
         .collect();
     for source in &sources {
         let experiment = source.experiment;
+        // With one replicate, the spread of the times is that of the rounds.
+        let rounds = Rounds::of(experiment, size, table);
+        let rounds = rounds.as_ref();
+        let timed = rounds.map(|it| ExperimentRuns::new(manifest, &it.experiment, size, &it.runs));
+        let reader = |has_times: bool| timed.as_ref().filter(|_| has_times).unwrap_or(source);
+
         for figure in &experiment.figures {
             // A figure may show other experiments, too.
             let others = figure
                 .with
                 .iter()
                 .filter_map(|name| sources.iter().find(|other| other.experiment.name == *name));
-            let rows = std::iter::once(source)
+            let rows = std::iter::once(reader(experiment.draws_time(figure)))
                 .chain(others)
                 .flat_map(|source| source.figure(figure));
             let stem = file_stem(&experiment.name, &figure.id);
@@ -55,7 +62,8 @@ pub fn collect(
         }
         for spec in &experiment.tables {
             let stem = file_stem(&experiment.name, &spec.id);
-            report.tables.insert(stem, source.table(spec));
+            let has_times = spec.metrics.iter().any(|metric| experiment.is_time(metric));
+            report.tables.insert(stem, reader(has_times).table(spec));
         }
     }
 

@@ -13,6 +13,7 @@ use harness_core::manifest::{ExperimentSpec, FigureX, Manifest};
 use harness_core::run::{Run, RunTable};
 use harness_core::size::Size;
 use harness_core::statistics::{median_interval, median_is_bounded};
+use harness_core::timing::Rounds;
 use harness_core::tuning::{Tuner, is_pilot};
 use harness_core::{final_value, grid};
 use harness_formats::summaries::{Band, Summary, TableRow, TableRows};
@@ -81,27 +82,24 @@ impl Sweep {
                 .collect::<Vec<_>>()
         });
 
-        let mut by_point: BTreeMap<&Axes, Vec<&Run>> = BTreeMap::new();
-        for run in runs
-            .runs()
-            .iter()
-            .filter(|run| run.cell.experiment == spec.name && !is_pilot(run.cell.replicate))
-        {
-            by_point.entry(&run.cell.axes).or_default().push(run);
-        }
+        let by_point = runs_by_point(spec, runs);
+        let rounds = Rounds::of(spec, size, runs);
+        let rounds = rounds.as_ref().map(|it| runs_by_point(spec, &it.runs));
 
         let mut metrics = self.metrics.clone();
         extend_distinct(&mut metrics, &spec.metrics.curves);
         extend_distinct(&mut metrics, &spec.metrics.scalars);
+        metrics.retain(|metric| !spec.lacks_time(metric));
         let mut rows = Vec::new();
         for (point, runs) in points
             .iter()
             .filter_map(|point| by_point.get_key_value(point))
         {
+            let timed = rounds.as_ref().and_then(|it| it.get(point)).unwrap_or(runs);
             rows.extend(metrics.iter().map(|metric| TableRow {
                 axes: (*point).clone(),
                 metric: metric.clone(),
-                y: estimate(runs, metric),
+                y: estimate(if spec.is_time(metric) { timed } else { runs }, metric),
             }));
         }
 
@@ -133,6 +131,20 @@ impl Sweep {
         table.mark_defaults(&self.own);
         Some(table)
     }
+}
+
+/// Returns an experiment's measured runs at each grid point.
+fn runs_by_point<'a>(
+    spec: &ExperimentSpec,
+    runs: &'a RunTable,
+) -> BTreeMap<&'a Axes, Vec<&'a Run>> {
+    let mut by_point: BTreeMap<&Axes, Vec<&Run>> = BTreeMap::new();
+    for run in runs.runs() {
+        if run.cell.experiment == spec.name && !is_pilot(run.cell.replicate) {
+            by_point.entry(&run.cell.axes).or_default().push(run);
+        }
+    }
+    by_point
 }
 
 /// Returns the index of a point's value in the axis's list, or else among the cases.

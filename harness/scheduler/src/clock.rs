@@ -1,4 +1,4 @@
-//! The crate's only access to the clock, used for durations, fsync and snapshot intervals.
+//! The crate's only access to the wall clock, used for durations, timed replays, fsync and snapshot intervals.
 
 use std::time::Instant;
 

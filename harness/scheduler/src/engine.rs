@@ -13,6 +13,7 @@ use crate::explain::{Explanation, explain};
 use crate::key::{BuildFacts, PaperFacts};
 use crate::plan::{BuildInfo, DataChecks, Plan, Work};
 use crate::recorded::Recorded;
+use crate::replay::{ReplayError, ReplayOptions, Replays, replay};
 use crate::store::{Merged, Store};
 use crate::worker::Program;
 
@@ -244,6 +245,22 @@ impl Engine {
             }
         }
         Ok(execution?)
+    }
+
+    /// Runs a plan's cells again, one at a time and without the cache, and measures the work that they mark.
+    ///
+    /// # Errors
+    /// Fails if a cell gives another result or misuses its marks, or if the stop flag is set.
+    pub fn replay(
+        &self,
+        plan: &Plan<'_>,
+        options: ReplayOptions<'_>,
+    ) -> Result<Replays, ReplayError> {
+        let replays = replay(plan, &self.datasets, options);
+        for program in &self.programs {
+            program.end_idle_processes();
+        }
+        replays
     }
 
     /// Runs the uncached cells into a temporary store and merges it at the end.

@@ -2,8 +2,8 @@
 //!
 //! [`Engine::plan`] computes the cells' cache keys and looks them up in the [`store`](Store).
 //! [`Engine::execute`] reads the hits, runs the misses in parallel, and returns one
-//! [`RunTable`](harness_core::RunTable) per paper. The clock is used only for durations and
-//! snapshot intervals, and never affects a result.
+//! [`RunTable`](harness_core::RunTable) per paper. [`Engine::replay`] times finished cells. The clock
+//! never affects a result.
 
 mod clock;
 mod datasets;
@@ -21,6 +21,7 @@ mod parallel;
 mod plan;
 mod progress;
 mod recorded;
+mod replay;
 mod run_cell;
 mod sharing;
 mod sizes;
@@ -43,6 +44,7 @@ pub use plan::DataChecks;
 pub use plan::{Estimate, Job, Plan, Work, check_data};
 pub use progress::{Finished, Progress, Quiet};
 pub use recorded::Recorded;
+pub use replay::{Misuse, ReplayError, ReplayOptions, Replays};
 pub use sizes::folder_size;
 pub use store::{Cleaned, Damage, Identity, Merged, Store, Stored, dead_link};
 pub use worker::Program;

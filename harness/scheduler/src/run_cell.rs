@@ -2,17 +2,18 @@
 
 use std::any::Any;
 use std::cell::{Cell as MutableCell, RefCell};
+use std::collections::BTreeMap;
 use std::panic::{self, AssertUnwindSafe};
 use std::path::Path;
 use std::sync::Once;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
-use harness_core::dataset::DatasetError;
+use harness_core::dataset::{Dataset, DatasetError};
 use harness_core::run::Records;
 use harness_core::running::{CellContext, CellInputs};
 use harness_core::setup::Sharing;
-use harness_core::snapshots::NoSnapshots;
+use harness_core::snapshots::{NoSnapshots, Snapshots};
 use harness_core::{CellError, Outcome, Recorder};
 
 use crate::clock;
@@ -52,18 +53,11 @@ pub(crate) fn run_cell<'a>(
     let result = match datasets.group(&point.datasets) {
         Err(error) => Ok((outcome_without_data(&error), Records::default())),
         Ok(group) => {
-            let inputs = CellInputs {
-                streams: point.streams(&job.cell),
-                schedule_axis: point.experiment.schedule_axis(),
-                checkpoints: &point.checkpoints,
-                datasets: &group,
-                snapshots: match &snapshots {
-                    Some(snapshots) => snapshots,
-                    None => &NoSnapshots,
-                },
-                sharing,
-                shares: &point.runner.shares,
+            let snapshots: &dyn Snapshots = match &snapshots {
+                Some(snapshots) => snapshots,
+                None => &NoSnapshots,
             };
+            let inputs = cell_inputs(job, point, &group, snapshots, sharing);
             call(job, point, inputs, datasets.directory(), stop, progress)
         }
     };
@@ -91,6 +85,25 @@ pub(crate) fn run_cell<'a>(
         failure,
         duration: begin.elapsed(),
         snapshots,
+    }
+}
+
+/// Collects what a cell's code may read.
+pub(crate) fn cell_inputs<'a>(
+    job: &'a Job,
+    point: &'a Point<'_>,
+    datasets: &'a BTreeMap<String, Dataset>,
+    snapshots: &'a dyn Snapshots,
+    sharing: &'a dyn Sharing,
+) -> CellInputs<'a> {
+    CellInputs {
+        streams: point.streams(&job.cell),
+        schedule_axis: point.experiment.schedule_axis(),
+        checkpoints: &point.checkpoints,
+        datasets,
+        snapshots,
+        sharing,
+        shares: &point.runner.shares,
     }
 }
 

@@ -93,6 +93,7 @@ def run(
     replicates: int | None = None,
     seed: int | None = None,
     with_: StrPath | None = None,
+    time: bool | int = False,
     name: str | None = None,
     jobs: int | None = None,
     root: StrPath | None = None,
@@ -111,6 +112,7 @@ def run(
         replicates: The number of replicates of every cell.
         seed: Another root seed.
         with_: A TOML file with experiments or claims to add or change.
+        time: Whether to measure running times, which adds the metric `seconds`, or the number of rounds.
         name: A name for the run. By default one is derived from the arguments.
         jobs: The number of parallel jobs; by default one per core.
         root: The project folder; by default the nearest one above the working directory.
@@ -122,7 +124,7 @@ def run(
     """
     tuned = [tune] if isinstance(tune, str) else tune or []
     changes = set_options(set) + [f"--tune={axis}" for axis in tuned] + options(tune_on=tune_on)
-    changes += data_options(data) + options(claim=claim, replicates=replicates, seed=seed, with_=with_)
+    changes += data_options(data) + options(claim=claim, replicates=replicates, seed=seed, with_=with_, time=time)
     if name is None and (changes or "/" in target):
         identity = json.dumps([os.getcwd(), target, size, changes]).encode()
         name = "python-" + hashlib.sha256(identity).hexdigest()[:12]

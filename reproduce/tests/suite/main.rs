@@ -51,6 +51,7 @@ mod submitting;
 mod summary;
 mod sweeps;
 mod targets;
+mod timing;
 mod tune_options;
 mod tuning;
 mod untracked;

@@ -1,10 +1,11 @@
 //! Arguments of `run`.
 
+use std::num::NonZeroU32;
 use std::path::PathBuf;
 
 use clap::Args;
 use harness_core::Size;
-use harness_project::{Extension, RunRequest, variant_name};
+use harness_project::{Extension, RunRequest, TimingRounds, variant_name};
 
 #[derive(Clone, Debug, Default, Args)]
 #[expect(clippy::struct_excessive_bools, reason = "one per flag")]
@@ -60,6 +61,16 @@ pub(crate) struct RunArguments {
     /// interim analyses (`looks` in `paper.toml`) start again on new random streams. The result is reported as a variant.
     #[arg(long, conflicts_with = "cell")]
     pub(crate) until_decided: bool,
+    /// Measure each method's running time, for targets, figures and claims in `seconds`
+    ///
+    /// After the ordinary run, the cells are replayed one at a time, in interleaved rounds. Only the work inside
+    /// `cell.timed` is counted. The result is reported as a variant.
+    #[arg(long, value_name = "ROUNDS", require_equals = true, conflicts_with_all = ["cell", "until_decided"])]
+    #[expect(
+        clippy::option_option,
+        reason = "clap's form of a flag with an optional value"
+    )]
+    pub(crate) time: Option<Option<NonZeroU32>>,
     /// Name this variant, for `open`, `compare` and `export`
     #[arg(long, value_parser = variant_name)]
     pub(crate) name: Option<String>,
@@ -95,6 +106,9 @@ impl From<RunArguments> for RunRequest {
         request.data = arguments.data;
         request.with = arguments.with;
         request.until_decided = arguments.until_decided;
+        let rounds =
+            |count: Option<_>| count.map_or(TimingRounds::Automatic, TimingRounds::Exactly);
+        request.time = arguments.time.map(rounds);
         request.name = arguments.name;
         request.allow_mixed = arguments.allow_mixed;
         request.out = arguments.out;

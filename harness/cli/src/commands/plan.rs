@@ -41,6 +41,9 @@ pub(crate) fn print_plan(session: &Session, plan: &RunPlan) -> Result<Status> {
         plan.jobs,
     );
     output::line(&output::wrapped(&text))?;
+    if let Some(timing) = &plan.timing {
+        output::line(&output::wrapped(&timing.describe()))?;
+    }
     Ok(Status::Success)
 }
 

@@ -188,6 +188,10 @@ pub fn tune_axes(
             list(&known)
         ));
     };
+    if let Some(refusal) = spec.refuse_tuning_on(metric) {
+        let remedy = refusal.remedy(&format!("--tune-on {}", refusal.instead));
+        return Err(format!("{}; {remedy}", refusal.problem));
+    }
     if !spec.descriptions.contains_key(metric) {
         let context = format!(" of experiment `{name}`");
         return Err(unknown("metric", metric, &context, &known));

@@ -83,7 +83,7 @@ pub(super) fn test<'a>(
         Some(node) => node.line().unwrap_or_default().to_owned(),
         None => statistic::name(&statistic),
     };
-    let test = Test {
+    let mut test = Test {
         name,
         experiment: experiment.to_owned(),
         select,
@@ -96,6 +96,12 @@ pub(super) fn test<'a>(
         uncontrolled: table.optional_text("uncontrolled"),
         measured: table.get("measured").and_then(measured),
     };
+    // No two measurements of a time agree, so a test of one always needs an interval.
+    if draft.is_some_and(|draft| draft.spec.tests_time(&test))
+        && matches!(test.estimand, Estimand::Surely | Estimand::Deterministic)
+    {
+        test.estimand = Estimand::Median;
+    }
     if valid && let Some(criterion) = criterion {
         criterion::check_attainable(&test, criterion, node);
     }

@@ -114,6 +114,11 @@ fn default_metric(table: &Table<'_>, spec: &ExperimentSpec, is_tuned: bool) -> O
     };
 
     let name = node.name()?;
+    if let Some(refusal) = spec.refuse_tuning_on(name) {
+        let remedy = refusal.remedy(&format!("tune-on = {:?}", refusal.instead));
+        node.reject(refusal.problem, remedy);
+        return None;
+    }
     if spec.descriptions.contains_key(name) {
         return Some(name.to_owned());
     }

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::figure::{Figure, TableSpec};
-use super::{Domain, Looks, Target, TuningDefaults, TuningSpec};
+use super::{Domain, Looks, Seconds, Target, TuningDefaults, TuningSpec};
 use crate::axes::Axes;
 use crate::record::Records;
 use crate::seeds::Scope;
@@ -90,6 +90,8 @@ pub struct ExperimentSpec {
     pub chance: BTreeMap<String, f64>,
     /// The scalars that are derived from its curves.
     pub targets: Vec<Target>,
+    /// The meaning of the metric `seconds`.
+    pub seconds: Seconds,
     /// The schedule for recording curves; `None` if there are none.
     pub record: Option<Schedule>,
     /// The figures of its report section.

@@ -60,7 +60,11 @@ impl Figure {
 
     /// Returns whether `x` is one of the experiment's scalars, so that each grid point is one point of a line.
     pub fn is_over_scalar(&self, experiment: &ExperimentSpec) -> bool {
-        matches!(&self.x, FigureX::Metric(name) if experiment.metrics.scalars.contains(name))
+        let FigureX::Metric(name) = &self.x else {
+            return false;
+        };
+        let metrics = &experiment.metrics;
+        metrics.scalars.contains(name) || experiment.is_time(name) && metrics.curves.is_empty()
     }
 }
 

@@ -110,9 +110,10 @@ impl Tuner<'_> {
         }
     }
 
-    /// Returns what a test reads from each run; `None` if it counts outcomes, or the paper's own code computes it.
+    /// Returns what a test reads from each run; `None` if it counts outcomes, the paper's own code computes it, or it is
+    /// a running time, which only the winners have.
     pub fn judged_by(&self, test: &Test) -> Option<Quantity> {
-        if test.statistic.reads_outcomes() {
+        if test.statistic.reads_outcomes() || self.experiment.tests_time(test) {
             return None;
         }
         Some(match of_one_cell(&test.statistic)?.0 {

@@ -17,6 +17,7 @@ use crate::records::staleness::change::{Change, Unknown};
 use crate::records::staleness::{Stamp, leaks, memo, messages, report_changes};
 use crate::records::verify::altered::{altered_files, remedy};
 use crate::records::verify::native::{NATIVE_FILE, Samples};
+use crate::records::verify::repetition;
 use crate::workspace::layout::COMMITTED;
 use crate::workspace::{LoadedPaper, Project};
 
@@ -152,6 +153,11 @@ impl Checked {
 
             let changes = report_changes(project, paper, size, stamp)?;
             if let Some(problem) = messages::stale(project, slug, size, &changes) {
+                let is_suspected = |name: &str| changes.contains(&Change::Results(name.to_owned()));
+                if let Some(cause) = repetition::in_smoke_cells(project, paper, is_suspected)? {
+                    self.problems.push(cause);
+                    return Ok(());
+                }
                 self.problems.push(problem);
                 are_current = false;
             } else if stamp == Stamp::Required

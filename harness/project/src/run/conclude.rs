@@ -25,7 +25,7 @@ use crate::records::staleness::manifest_copy;
 use crate::records::staleness::recording::record_smoke_results;
 use crate::run::execution::{Executed, threads};
 use crate::run::request::selection::{Selected, Selection};
-use crate::run::variant;
+use crate::run::{timing, variant};
 use crate::workspace::edits;
 use crate::workspace::provenance::cpu;
 
@@ -64,6 +64,7 @@ pub(super) fn conclude(
     let Executed {
         execution,
         durations,
+        timings,
         monitor,
     } = executed;
     let root_seed = selection.root_seed;
@@ -102,7 +103,11 @@ pub(super) fn conclude(
     let mut papers = Vec::new();
     let mut have_passed = true;
     for (paper, report) in finished.into_iter().zip(reports) {
-        let paper = run.conclude_paper(paper, report?)?;
+        let report = report?;
+        if request.is_variant() {
+            timing::stored::write(&report.folder, timings.get(paper.selected.paper.slug))?;
+        }
+        let paper = run.conclude_paper(paper, report)?;
         have_passed &= has_passed(destination, &paper);
         papers.push(paper);
     }
@@ -257,11 +262,12 @@ fn would_repeat_itself(paper: &PaperRun) -> bool {
     paper.is_own && paper.changes.as_ref().is_none_or(is_lasting)
 }
 
-/// Returns the table of each experiment that was swept or named.
+/// Returns the table of each experiment that was swept, named or timed.
 fn sweep_tables(destination: &Destination<'_>, slug: &str, report: &Report) -> Vec<SweepTable> {
     let request = destination.request;
+    let has_tables = request.is_sweep() || request.experiment.is_some() || request.time.is_some();
     match destination.variants.get(slug) {
-        Some(variant) if request.is_sweep() || request.experiment.is_some() => variant
+        Some(variant) if has_tables => variant
             .sweeps
             .iter()
             .filter_map(|sweep| sweep.table(report))

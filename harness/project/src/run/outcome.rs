@@ -18,6 +18,7 @@ use crate::publish::changes::Changes;
 use crate::publish::verdicts::Verdicts;
 use crate::run::execution::missing_data::{self, MissingData};
 use crate::run::request::RunRequest;
+use crate::run::timing::TimingPlan;
 use crate::workspace::Project;
 
 /// The cells and estimated time of a run that has not started.
@@ -34,6 +35,8 @@ pub struct RunPlan {
     pub reasons: BTreeMap<String, usize>,
     /// The changed axes whose effect on the time is missing from the estimate.
     pub untimed_axes: Vec<String>,
+    /// The replays of a timed run.
+    pub timing: Option<TimingPlan>,
     /// The cells that would be skipped.
     pub(crate) missing_data: Option<MissingData>,
 }
@@ -208,6 +211,7 @@ impl RunPlan {
             reasons: plan.reasons().clone(),
             untimed_axes: plan.untimed_axes.clone(),
             estimate: plan.estimate(jobs),
+            timing: None,
             missing_data: missing_data::find(project, engine, plan, &plan.skipped()),
         }
     }

@@ -93,8 +93,9 @@ impl Destination<'_> {
             copy.join(PROVENANCE_FILE),
         ));
 
+        let what = self.request.time.map_or("results", |_| "times");
         self.project.warn(&format!(
-            "the results of {slug} differ from the previous run named `{name}`, which is kept as `{kept}`; \
+            "the {what} of {slug} differ from the previous run named `{name}`, which is kept as `{kept}`; \
              `{} compare {kept} {name}` shows the changes",
             self.project.call()
         ));

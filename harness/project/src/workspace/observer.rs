@@ -67,6 +67,11 @@ pub enum Purpose {
     Read,
     /// The smoke cells whose digests accompany a full-size report.
     Smoke,
+    /// The replays of a timed run, in which every cell runs once more than there are rounds.
+    Timing {
+        /// The number of rounds after the warm-up.
+        rounds: u32,
+    },
 }
 
 /// The default observer and monitor: ignores everything and never stops.

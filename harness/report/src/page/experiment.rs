@@ -3,7 +3,7 @@
 use harness_core::axes::Axes;
 use harness_core::diagnostics::nonzero_counts;
 use harness_core::grid;
-use harness_core::manifest::{ExperimentSpec, Figure, TableSpec, pooled};
+use harness_core::manifest::{ExperimentSpec, Figure, SECONDS, TableSpec, pooled};
 use harness_core::run::Outcome;
 use harness_core::size::Size;
 use harness_core::tuning::is_pilot;
@@ -196,6 +196,7 @@ pub(super) fn figure_view(
         file => format!("figures/{stem}.svg"),
         // Whether there is nothing to draw at this size.
         is_empty => !plot.shows_something(),
+        needs_time => experiment.draws_time(figure) && experiment.lacks_time(SECONDS),
         omitted => escape_markdown(&missing),
         // The sheet of a smaller run uses this, because the manifest's caption describes the full-size run.
         lines => &lines,

@@ -92,7 +92,9 @@ impl<'a> TunedExperiment<'a> {
     ) -> Option<Comparison<'c>> {
         let tuner = &self.choices.tuner;
         let is_custom = matches!(test.statistic, Statistic::Custom { .. });
-        let judged = if is_custom {
+        // Only the winners are timed, so the metric that tunes stands in for the other candidates' times.
+        let is_timed = tuner.experiment.tests_time(test);
+        let judged = if is_custom || is_timed {
             ranking.clone()
         } else {
             tuner.judged_by(test)?
@@ -106,7 +108,9 @@ impl<'a> TunedExperiment<'a> {
             }
         }
 
-        let shift = if is_custom {
+        let is_ratio_of_costs = test.statistic.comparison() == Some(Operation::Ratio)
+            && tuner.experiment.is_target(judged.metric());
+        let shift = if is_custom || is_timed && !is_ratio_of_costs {
             proportional_shift(&profiles, part, estimate)
         } else {
             statistic_shift(tuner, test, &profiles, estimate)
@@ -117,7 +121,7 @@ impl<'a> TunedExperiment<'a> {
         );
         Some(Comparison {
             profiles,
-            criterion: is_in_units.then_some(part.criterion),
+            criterion: (is_in_units && !is_timed).then_some(part.criterion),
             shift,
             influence: None,
         })

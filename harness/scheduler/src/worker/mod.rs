@@ -8,6 +8,7 @@ mod generation;
 pub(crate) mod process;
 pub(crate) mod protocol;
 pub(crate) mod recheck;
+mod replay;
 pub(crate) mod sources;
 mod unlisted;
 #[cfg_attr(not(target_os = "linux"), path = "no_watch.rs")]

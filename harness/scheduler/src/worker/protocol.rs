@@ -11,6 +11,7 @@ use serde::{Deserialize, Deserializer, Serialize};
 
 use crate::key::first_eight;
 use crate::plan::Point;
+use crate::replay::Reading;
 
 /// The number of characters shown from an invalid reply.
 const EXCERPT: usize = 60;
@@ -25,6 +26,9 @@ pub(super) struct Request<'a> {
     seeds: BTreeMap<&'a str, u64>,
     checkpoints: &'a [u64],
     datasets: BTreeMap<&'a str, PathBuf>,
+    /// Whether the reply should have the times of the cell's marks.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub(super) timed: bool,
 }
 
 impl<'a> Request<'a> {
@@ -58,6 +62,7 @@ impl<'a> Request<'a> {
                 .iter()
                 .map(|name| (*name, datasets.join(name)))
                 .collect(),
+            timed: false,
         })
     }
 
@@ -102,6 +107,8 @@ pub(super) struct Reply {
     scalars: BTreeMap<String, Number>,
     #[serde(default)]
     curves: BTreeMap<String, Vec<(u64, Number)>>,
+    #[serde(default)]
+    pub(super) times: Option<Reading>,
 }
 
 #[derive(Clone, Copy, Debug, Default, Deserialize)]

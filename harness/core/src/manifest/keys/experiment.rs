@@ -128,7 +128,7 @@ pub(in crate::manifest) static FIGURE: Form = Form {
     keys: &[
         required("id", Name, "Unique in the experiment; part of the file name.", "\"loss\""),
         required("title", Text, "The title.", "\"The loss falls\""),
-        required("x", Text, "\"step\", a metric recorded at the same steps, \"axis:NAME\" or a scalar. The \
+        required("x", Text, "\"step\", \"seconds\", a metric recorded at the same steps, \"axis:NAME\" or a scalar. The \
              last two draw the last value of `y`.", "\"step\""),
         required("y", Name, "The metric drawn.", "\"loss\""),
         optional("x-label", Text, "The x-axis label.", "\"epoch\"").or("the name of `x`"),

@@ -3,7 +3,7 @@
 use super::grids::Subject;
 use crate::diagnostics::{Problem, list};
 use crate::manifest::reader::Node;
-use crate::model::ENDED;
+use crate::model::{ENDED, SECONDS};
 
 /// The way in which a metric is read.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -26,8 +26,13 @@ pub(super) fn metric(subject: Subject<'_>, name: &str, usage: Use, location: Nod
         return;
     }
 
+    // The running time needs no declaration. It is a curve, unless the experiment has none.
+    let has_curves = !spec.metrics.curves.is_empty();
+    let time = (name == SECONDS && spec.is_time(name)).then_some(name);
     let curves = spec.metrics.curves.iter().map(String::as_str);
+    let curves = curves.chain(time.filter(|_| has_curves));
     let scalars = spec.metrics.scalars.iter().map(String::as_str);
+    let scalars = scalars.chain(time.filter(|_| !has_curves));
     let (allowed, others): (Vec<&str>, Vec<&str>) = match usage {
         Use::Any => (curves.chain(scalars).collect(), Vec::new()),
         Use::Curve => (curves.collect(), scalars.collect()),
@@ -62,6 +67,7 @@ pub(super) fn is_scalar(subject: Subject<'_>, name: &str) -> bool {
     if name.starts_with(ENDED) {
         return true;
     }
-    let scalars = &subject.draft.spec.metrics.scalars;
-    scalars.iter().any(|other| other == name)
+    let spec = &subject.draft.spec;
+    spec.metrics.scalars.iter().any(|other| other == name)
+        || spec.is_time(name) && spec.metrics.curves.is_empty()
 }

@@ -290,7 +290,17 @@ fn check_replicates(draft: &TestDraft<'_>, subject: Subject<'_>) {
     let mut errors: Vec<(String, Vec<Size>)> = Vec::new();
     for size in Size::ALL.into_iter().filter(|size| *size != Size::Smoke) {
         let count = *subject.draft.spec.replicates.at(size);
-        if let Err(message) = validate_replicates(&draft.test, count) {
+        let is_timed = subject.draft.spec.tests_time(&draft.test);
+        // The interval of a single replicate's time is over the rounds.
+        if is_timed && count == 1 {
+            continue;
+        }
+        if let Err(mut message) = validate_replicates(&draft.test, count) {
+            if is_timed {
+                message.push_str(
+                    ". A test of seconds also works with 1, whose rounds then give the interval",
+                );
+            }
             match errors.last_mut() {
                 Some((last, sizes)) if *last == message => sizes.push(size),
                 _ => errors.push((message, vec![size])),

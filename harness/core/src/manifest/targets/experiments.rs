@@ -4,7 +4,7 @@ use super::{Targets, curves};
 use crate::diagnostics::{Problem, list};
 use crate::manifest::experiment::ExperimentDraft;
 use crate::manifest::metrics::Metrics;
-use crate::model::Study;
+use crate::model::{ExperimentSpec, Study};
 
 impl Targets<'_> {
     /// Adds the scalars to a study's experiment.
@@ -20,7 +20,7 @@ impl Targets<'_> {
             descriptions: draft.spec.descriptions.clone(),
             directions: directions.collect(),
         };
-        draft.spec.targets = self.declare(&mut metrics);
+        draft.spec.targets = self.declare(&mut metrics, draft.spec.seconds);
         draft.spec.metrics = metrics.declared;
         draft.spec.descriptions = metrics.descriptions;
         draft.metrics_valid &= self.is_valid;
@@ -41,7 +41,10 @@ impl Targets<'_> {
 
         let mut is_valid = true;
         for (target, node) in &self.entries {
-            if specs().any(|spec| curves(target).all(|it| spec.metrics.curves.contains(it))) {
+            let records = |spec: &ExperimentSpec, name: &String| {
+                spec.metrics.curves.contains(name) || spec.is_time(name)
+            };
+            if specs().any(|spec| curves(target).all(|name| records(spec, name))) {
                 continue;
             }
             let names: Vec<&str> = curves(target).map(String::as_str).collect();

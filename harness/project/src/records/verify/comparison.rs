@@ -46,6 +46,8 @@ pub(super) struct DifferenceLog {
     altered: BTreeSet<String>,
     /// The papers of which a cell gave other results.
     with_other_results: BTreeSet<String>,
+    /// The first run of each experiment that gave other results.
+    pub(super) first_differing: BTreeMap<String, Run>,
     pub(super) differences: Vec<String>,
     /// Remedies, and the size of each portable paper's disagreement.
     notes: Vec<String>,
@@ -126,6 +128,8 @@ impl DifferenceLog {
             if let Some(problem) = problem {
                 self.differences.push(format!("{}: {problem}", run.cell));
                 self.with_other_results.insert(run.cell.paper.to_string());
+                let first = self.first_differing.entry(run.cell.experiment.to_string());
+                first.or_insert_with(|| run.clone());
             }
         }
     }

@@ -3,6 +3,7 @@
 pub(crate) mod altered;
 mod comparison;
 pub(crate) mod native;
+pub(crate) mod repetition;
 mod sample;
 mod stamp;
 mod verdicts;
@@ -119,6 +120,10 @@ fn verify(
     for paper in &papers {
         comparison.alterations(project, paper.slug(), size)?;
         comparison.cells(project, paper, size, &execution)?;
+        let suspects = std::mem::take(&mut comparison.first_differing);
+        if let Some(problem) = repetition::after(project, paper, suspects.values())? {
+            comparison.differences.insert(0, problem);
+        }
         // A sample cannot give the whole report.
         if request.minutes.is_none() {
             comparison.files(project, paper, size, &execution)?;

@@ -7,6 +7,7 @@ use std::sync::{Mutex, OnceLock, PoisonError};
 use std::time::Duration;
 
 use anyhow::Result;
+use harness_core::timing::Timings;
 use harness_core::{Cell, Outcome, RunTable};
 use harness_scheduler::{Engine, Execution, Finished, Options, Progress};
 
@@ -39,6 +40,8 @@ pub struct Executed {
     /// The runs and their counts.
     pub execution: Execution,
     pub(crate) durations: Durations,
+    /// The times of a timed run, by paper.
+    pub(crate) timings: BTreeMap<String, Timings>,
     /// Kept while reports are written, so that the run still counts as active.
     pub(crate) monitor: Box<dyn Monitor>,
 }
@@ -138,6 +141,7 @@ pub(crate) fn execute(
     Ok(Executed {
         execution,
         durations: durations.unwrap_or_else(PoisonError::into_inner),
+        timings: BTreeMap::new(),
         monitor,
     })
 }
@@ -149,6 +153,6 @@ fn interruption(purpose: Purpose, remaining: usize) -> String {
         Purpose::Shard => format!("interrupted with {remaining} cells left"),
         Purpose::Verify => "interrupted; nothing was compared".to_owned(),
         Purpose::Stability => format!("interrupted; {RESUME}"),
-        Purpose::Read | Purpose::Smoke => "interrupted".to_owned(),
+        Purpose::Read | Purpose::Smoke | Purpose::Timing { .. } => "interrupted".to_owned(),
     }
 }

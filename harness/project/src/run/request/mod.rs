@@ -17,6 +17,7 @@ use harness_race::entries::Entrants;
 
 use self::extension::Extension;
 use crate::error::usage_error;
+use crate::run::timing::TimingRounds;
 use crate::text::{split, split_experiment};
 
 /// The cells to run and where to report them. Each field is the `run` option of the same name.
@@ -61,6 +62,8 @@ pub struct RunRequest {
     pub entries: Option<Entrants>,
     /// Doubles the replicates of inconclusive claims until they are decided or no look is left.
     pub until_decided: bool,
+    /// Measures the running time of the work that the cells mark.
+    pub time: Option<TimingRounds>,
     /// The name of the variant.
     pub name: Option<String>,
     /// Accepts cached results of other toolchains and revisions.
@@ -110,6 +113,10 @@ impl RunRequest {
             return usage_error(
                 "--until-decided needs whole claims and cannot be combined with --cell",
             );
+        }
+
+        if self.time.is_some() && (self.until_decided || self.cell.is_some()) {
+            return usage_error("--time cannot be combined with --until-decided or --cell");
         }
 
         let mut request = self.clone();
@@ -273,6 +280,10 @@ impl RunRequest {
         if self.until_decided {
             flags.push("--until-decided".to_owned());
         }
+        flags.extend(self.time.map(|rounds| match rounds {
+            TimingRounds::Automatic => "--time".to_owned(),
+            TimingRounds::Exactly(rounds) => format!("--time={rounds}"),
+        }));
         if self.allow_mixed {
             flags.push("--allow-mixed".to_owned());
         }
@@ -299,6 +310,10 @@ impl RunRequest {
                 "--allow-mixed" => request.allow_mixed = true,
                 "--until-decided" => request.until_decided = true,
                 "--fail-on-change" => request.fail_on_change = true,
+                "--time" => request.time = Some(TimingRounds::Automatic),
+                flag if let Some(Ok(rounds)) = flag.strip_prefix("--time=").map(str::parse) => {
+                    request.time = Some(TimingRounds::Exactly(rounds));
+                }
                 flag if flag.starts_with('-') => {
                     let Some(value) = words.next() else {
                         return usage_error(format!("{flag}: missing value"));

@@ -17,6 +17,7 @@ use crate::optional::own_data::{self, DataArgument};
 use crate::run::request::RunRequest;
 use crate::run::request::axes::{accepts_files, limits_beside_file, suggest_remedies};
 use crate::run::request::claim::RequestedClaim;
+use crate::run::timing::manifest::add_time;
 use crate::run::variant::{ManifestChange, apply_changes, check_experiment, mark_as_variant};
 use crate::workspace::{LoadedPaper, Project};
 
@@ -146,7 +147,7 @@ pub(crate) fn select_among(
     let claim = RequestedClaim::new(request, &papers);
     let has_other_seeds =
         request.replicates.is_some() || root_seed != ROOT_SEED || request.until_decided;
-    if is_changed || has_other_seeds {
+    if is_changed || has_other_seeds || request.time.is_some() {
         papers = change_papers(project, &papers, request, &changes, &data)?;
     }
     check_cell_count(&papers, request.size)?;
@@ -441,6 +442,9 @@ fn filter(
     }
     if let Some(claim) = claim {
         claim.restrict(&mut manifest)?;
+    }
+    if request.time.is_some() {
+        add_time(&mut manifest, request)?;
     }
 
     let mut cells = cells(&manifest, request);

@@ -188,12 +188,9 @@ impl<'a> ManifestEditor<'a> {
         // The figures of a race, a study or the question about a user's table are chosen by their own rules.
         if self.is_paper && request.is_sweep() && self.question.is_none() {
             for name in &touched {
-                let tuned = manifest
-                    .tuning(name)
-                    .map_or_else(Vec::new, |it| it.axes.clone());
                 let mut specs = manifest.experiments.iter_mut();
                 if let Some(spec) = specs.find(|spec| spec.name == *name) {
-                    show_every_value(spec, request, &tuned);
+                    show_every_value(spec, request);
                 }
             }
         }

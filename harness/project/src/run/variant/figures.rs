@@ -5,7 +5,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use harness_core::manifest::{Choice, ExperimentSpec, Figure, FigureX, pooled};
+use harness_core::manifest::{Choice, ExperimentSpec, Figure, FigureX, TableSpec, pooled};
 use harness_core::{Axes, grid};
 use harness_report::Sweep;
 
@@ -20,28 +20,24 @@ const MAX_CURVES: usize = 6;
 
 /// Makes an experiment's figures and tables show all values of the swept axes, each apart from the others. Adds a
 /// figure if none of the paper's can, or if the final values are easier to read.
-pub(super) fn show_every_value(spec: &mut ExperimentSpec, request: &RunRequest, tuned: &[String]) {
+pub(super) fn show_every_value(spec: &mut ExperimentSpec, request: &RunRequest) {
     let points = grid::points(spec, request.size);
     let swept = request.shown_axes(spec);
     let is_requested = |axis: &String| swept.contains(axis) || request.tunes(axis);
 
-    for table in &mut spec.tables {
+    let mut tables = std::mem::take(&mut spec.tables);
+    for table in &mut tables {
         table.select.0.retain(|axis, _| !is_requested(axis));
-        // A table shows every value of a tuned axis only if it names that axis.
-        for axis in swept.iter().filter(|axis| tuned.contains(axis)) {
-            let values = points.iter().filter_map(|point| point.get(axis).cloned());
-            let values = values.collect::<BTreeSet<_>>().into_iter().collect();
-            table.select.0.insert(axis.clone(), Choice::Values(values));
-        }
+        show_swept_values(table, spec, request);
     }
+    spec.tables = tables;
 
     for figure in &mut spec.figures {
         figure.select.0.retain(|axis, _| !is_requested(axis));
     }
     spec.figures.retain(|figure| can_draw(figure, &points));
     if spec.figures.is_empty() {
-        spec.figures
-            .extend(default_figure(spec, &swept, tuned, &points));
+        spec.figures.extend(main_figure(spec, &swept, &points));
     }
 
     let final_values = final_values(spec, &swept, &points);
@@ -55,6 +51,31 @@ pub(super) fn show_every_value(spec: &mut ExperimentSpec, request: &RunRequest, 
             .retain(|other| other.id != figure.id && !is_crowded_by(other, axis, &points));
         spec.figures.push(figure);
     }
+}
+
+fn tuned_axes(spec: &ExperimentSpec) -> &[String] {
+    spec.tuning.as_ref().map_or(&[], |tuning| &tuning.axes)
+}
+
+/// Makes a table name the swept axes that are tuned, since it otherwise shows only their best value.
+pub(crate) fn show_swept_values(
+    table: &mut TableSpec,
+    spec: &ExperimentSpec,
+    request: &RunRequest,
+) {
+    let swept = request.shown_axes(spec).into_iter();
+    for axis in swept.filter(|axis| tuned_axes(spec).contains(axis)) {
+        let values = spec.axis_values(&axis, request.size);
+        table.select.0.insert(axis, Choice::Values(values));
+    }
+}
+
+/// Returns a figure for an experiment that has none.
+pub(crate) fn default_figure(spec: &ExperimentSpec, request: &RunRequest) -> Option<Figure> {
+    let (swept, points) = (request.shown_axes(spec), grid::points(spec, request.size));
+    let mut figure = main_figure(spec, &swept, &points)?;
+    separate(&mut figure, &swept, &points);
+    Some(figure)
 }
 
 fn can_draw(figure: &Figure, points: &[Axes]) -> bool {
@@ -173,12 +194,7 @@ fn final_values<'a>(
 }
 
 /// Returns a figure of the first main metric: a curve over its steps, or a scalar over a numeric axis.
-fn default_figure(
-    spec: &ExperimentSpec,
-    swept: &[String],
-    tuned: &[String],
-    points: &[Axes],
-) -> Option<Figure> {
+fn main_figure(spec: &ExperimentSpec, swept: &[String], points: &[Axes]) -> Option<Figure> {
     let y = main_metrics(spec, None).into_iter().next()?;
     let (x, x_label) = if spec.metrics.curves.contains(&y) {
         (FigureX::Step, "step")
@@ -203,7 +219,7 @@ fn default_figure(
     };
     let others = pooled(points, &figure).into_iter();
     figure.series = others
-        .filter(|axis| !swept.contains(axis) && !tuned.contains(axis))
+        .filter(|axis| !swept.contains(axis) && !tuned_axes(spec).contains(axis))
         .collect();
     Some(figure)
 }

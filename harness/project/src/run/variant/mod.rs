@@ -12,7 +12,7 @@ mod change;
 mod description;
 pub(crate) mod edited;
 mod editor;
-mod figures;
+pub(crate) mod figures;
 pub(crate) mod named;
 pub(crate) mod page;
 mod record;

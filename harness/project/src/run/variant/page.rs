@@ -133,6 +133,7 @@ fn changes(original: &Manifest, request: &RunRequest) -> Vec<String> {
     if request.until_decided {
         changes.push("more replicates for inconclusive claims".to_owned());
     }
+    changes.extend(request.time.map(|_| "timed replays".to_owned()));
     changes
 }
 

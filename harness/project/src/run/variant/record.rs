@@ -43,7 +43,7 @@ pub(crate) fn command(project: &Project, slug: &str, request: &RunRequest) -> St
 }
 
 /// Returns the name of a variant's folder, or `None` for a paper's own cells. Unnamed variants get
-/// `seed-N` or `until-decided` if that is their only change, and otherwise a digest of their options.
+/// `seed-N`, `until-decided` or `timed` if that is their only change, and otherwise a digest of their options.
 pub(crate) fn folder_name(request: &RunRequest) -> Option<String> {
     let flags = request.flags();
     let name = match (&request.name, flags.as_slice()) {
@@ -51,6 +51,7 @@ pub(crate) fn folder_name(request: &RunRequest) -> Option<String> {
         (Some(name), _) => name.clone(),
         (None, [flag, seed]) if flag == "--seed" => format!("seed-{seed}"),
         (None, [flag]) if flag == "--until-decided" => "until-decided".to_owned(),
+        (None, [flag]) if flag == "--time" => "timed".to_owned(),
         _ => digest(&flags, request),
     };
     Some(format!("{PREFIX}{name}"))

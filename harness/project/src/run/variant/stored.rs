@@ -25,6 +25,7 @@ use crate::records::staleness::warnings::warn_of_variant;
 use crate::run::execution::stored_in;
 use crate::run::request::RunRequest;
 use crate::run::request::selection::{Selected, select, select_among};
+use crate::run::timing;
 use crate::workspace::{LoadedPaper, Project};
 
 /// The results of one paper in a variant.
@@ -68,11 +69,13 @@ impl StoredRun {
                 // Only the code of that time could tell which axes with integer values are real numbers.
                 let real_axes = read_real_axes(&tables).unwrap_or_default();
                 run.selected.manifest.real_axes.extend(real_axes);
+                run.restore_times(request, &folder)?;
                 run.announce(project, name, &tables);
                 run
             }
             (report, _) => {
-                let run = Self::cached(project, request, paper.slug)?;
+                let mut run = Self::cached(project, request, paper.slug)?;
+                run.restore_times(request, &folder)?;
                 if let Some(report) = report {
                     run.check_against(project, record, &report, &folder)?;
                 }
@@ -156,6 +159,16 @@ impl StoredRun {
         })
     }
 
+    /// Adds the times that a timed run has stored in the folder of its report.
+    fn restore_times(&mut self, request: &RunRequest, folder: &Path) -> Result<()> {
+        if request.time.is_some() {
+            let timings = timing::stored::read(folder)
+                .or_else(|error| usage_error(format!("{error:#}; repeat the timed run")))?;
+            timings.apply(&mut self.selected.manifest, request.size, &mut self.runs);
+        }
+        Ok(())
+    }
+
     /// Says how the run is exported, if the paper has changed since it wrote the `tables`.
     fn announce(&self, project: &Project, name: &str, tables: &Path) {
         let slug = self.selected.paper.slug;
@@ -179,7 +192,8 @@ impl StoredRun {
         }
     }
 
-    /// Warns if results from the cache are not those of the report. They are refused if another folder may have run them.
+    /// Warns if results from the cache are not those of the report. They are refused if another folder may have run them,
+    /// or if the report has times, which belong only to its own results.
     fn check_against(
         &self,
         project: &Project,
@@ -193,7 +207,7 @@ impl StoredRun {
         }
 
         let problem = format!("the results of {} are no longer cached", folder.display());
-        if !record.is_owned_by(project) {
+        if !record.is_owned_by(project) || record.request.time.is_some() {
             return usage_error(format!(
                 "{problem}; run the command that its README.md shows"
             ));

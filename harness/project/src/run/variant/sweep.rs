@@ -3,10 +3,11 @@
 use std::collections::BTreeSet;
 
 use harness_core::grid;
-use harness_core::manifest::{ExperimentSpec, FigureX, Manifest};
+use harness_core::manifest::{ExperimentSpec, FigureX, Manifest, TableSpec};
 use harness_report::{Sweep, TunedAxes};
 
 use crate::run::request::RunRequest;
+use crate::run::timing::manifest::times;
 
 /// Returns the request for the table of an experiment of `manifest`. `original` is the paper's own manifest.
 pub(super) fn sweep(
@@ -22,20 +23,35 @@ pub(super) fn sweep(
         .lead
         .iter()
         .find(|(name, _)| *name == spec.name);
+    let mut metrics = main_metrics(spec, lead.map(|(_, id)| id));
+    if request.time.is_some() {
+        // Each target in seconds stands beside its other costs.
+        let targets = spec.targets.iter().filter(|target| !target.is_timed);
+        let targets = targets.map(|target| target.name.clone());
+        metrics = times(spec)
+            .into_iter()
+            .chain(targets)
+            .chain(metrics)
+            .collect();
+        metrics.sort_by_key(|metric| !spec.is_target(metric));
+        let mut seen = BTreeSet::new();
+        metrics.retain(|metric| seen.insert(metric.clone()));
+    }
     Sweep {
         experiment: spec.name.clone(),
         tuned: TunedAxes::new(manifest, spec, request.size, &axes),
         axes,
-        metrics: main_metrics(spec, lead.map(|(_, id)| id)),
+        metrics,
         own: own.map_or_else(Vec::new, |own| grid::points(own, request.size)),
     }
 }
 
 /// Returns the metrics that an experiment's figures and tables show or, without any, its first metrics. That of the
-/// figure `lead` comes first.
+/// figure `lead` comes first. Running times are left out.
 pub(super) fn main_metrics(spec: &ExperimentSpec, lead: Option<&String>) -> Vec<String> {
+    let has_no_time = |table: &&TableSpec| !table.metrics.iter().any(|it| spec.is_time(it));
     if spec.name == Sweep::DEMO
-        && let [table] = spec.tables.as_slice()
+        && let [table] = spec.tables.iter().filter(has_no_time).collect::<Vec<_>>()[..]
     {
         return table.metrics.clone();
     }
@@ -47,11 +63,11 @@ pub(super) fn main_metrics(spec: &ExperimentSpec, lead: Option<&String>) -> Vec<
         FigureX::Step | FigureX::Axis(_) => vec![&figure.y],
     });
     let mut names: Vec<&String> = first.chain(tabulated).chain(drawn).collect();
-    if names.is_empty() {
+    if names.iter().all(|name| spec.is_time(name)) {
         names.extend(spec.metrics.curves.iter().chain(&spec.metrics.scalars));
     }
     let mut seen = BTreeSet::new();
-    names.retain(|name| seen.insert(*name));
+    names.retain(|name| !spec.is_time(name) && seen.insert(*name));
     names
         .into_iter()
         .take(Sweep::MAX_METRICS)

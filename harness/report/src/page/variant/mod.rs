@@ -228,7 +228,8 @@ impl<'a> Page<'a> {
             .map(|spec| (spec, self.best_figure(spec)))
     }
 
-    /// Chooses among the figures that have something to draw: that of the sweep, or the paper's lead, or the first.
+    /// Chooses among the figures that have something to draw: one of running times, that of the sweep, the paper's
+    /// lead, or the first.
     fn best_figure(&self, spec: &'a ExperimentSpec) -> Option<&'a Figure> {
         let lead = self.results.manifest.paper.lead.as_ref();
         spec.figures
@@ -237,7 +238,11 @@ impl<'a> Page<'a> {
             .min_by_key(|figure| {
                 let is_lead = lead
                     .is_some_and(|(experiment, id)| *experiment == spec.name && *id == figure.id);
-                (figure.id != Sweep::FIGURE, !is_lead)
+                (
+                    !spec.draws_time(figure),
+                    figure.id != Sweep::FIGURE,
+                    !is_lead,
+                )
             })
     }
 

@@ -9,7 +9,7 @@ use harness_core::{Cell, Size, grid};
 ///
 /// An experiment that starts at a larger size may be slow, so it gets one cell per named axis value. If it has no
 /// smoke values either, another experiment that runs the same code represents it.
-pub(super) fn by_experiment(manifest: &Manifest, size: Size) -> BTreeMap<&str, Vec<Cell>> {
+pub(crate) fn by_experiment(manifest: &Manifest, size: Size) -> BTreeMap<&str, Vec<Cell>> {
     let smoke_grid = grid::cells(manifest, Size::Smoke);
     let mut chosen = BTreeMap::new();
     for spec in manifest

@@ -14,6 +14,7 @@ use harness_report::{Report, write_atomically};
 use harness_scheduler::Datasets;
 use serde::{Deserialize, Serialize};
 
+pub(crate) use self::cells::by_experiment as representatives;
 use crate::records::verify::native::Samples;
 use crate::run::execution::{execute, threads};
 use crate::workspace::observer::Purpose;
@@ -336,7 +337,7 @@ fn combine<'a>(digests: impl Iterator<Item = &'a str>) -> String {
 }
 
 /// Runs cells silently, without cached or recorded results.
-fn run_uncached(
+pub(crate) fn run_uncached(
     project: &Project,
     paper: &LoadedPaper,
     cells: Vec<Cell>,

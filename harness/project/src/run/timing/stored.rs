@@ -1,0 +1,54 @@
+//! `timings.json`, which holds the rounds and the processor of a timed run beside its report.
+
+use std::fs;
+use std::io::ErrorKind;
+use std::path::Path;
+
+use anyhow::{Context as _, Result, ensure};
+use harness_core::timing::Timings;
+use harness_report::write_atomically;
+use serde::{Deserialize, Serialize};
+
+const FILE: &str = "timings.json";
+const SCHEMA: u32 = 1;
+
+#[derive(Serialize, Deserialize)]
+struct Stored<T> {
+    schema: u32,
+    #[serde(flatten)]
+    timings: T,
+}
+
+/// Writes a variant's times or, if it has none, removes those of an earlier run of the same name.
+pub(crate) fn write(folder: &Path, timings: Option<&Timings>) -> Result<()> {
+    let path = folder.join(FILE);
+    let Some(timings) = timings else {
+        return match read(folder).map(|_| fs::remove_file(&path)) {
+            Ok(Err(error)) if error.kind() != ErrorKind::NotFound => {
+                Err(error).with_context(|| format!("cannot remove {}", path.display()))
+            }
+            // A file that cannot be read as times is not ours.
+            _ => Ok(()),
+        };
+    };
+
+    let schema = SCHEMA;
+    let text = serde_json::to_string(&Stored { schema, timings })? + "\n";
+    write_atomically(&path, text.as_bytes())?;
+    Ok(())
+}
+
+/// Reads the times of the report in a folder.
+pub(crate) fn read(folder: &Path) -> Result<Timings> {
+    let path = folder.join(FILE);
+    let parse = || {
+        let Stored::<Timings> { schema, timings } = serde_json::from_slice(&fs::read(&path)?)?;
+        ensure!(
+            schema == SCHEMA,
+            "it has version {schema}, and this program reads version {SCHEMA}"
+        );
+        ensure!(timings.is_complete(), "some of its times are missing");
+        Ok(timings)
+    };
+    parse().with_context(|| format!("cannot read {}", path.display()))
+}

@@ -101,6 +101,11 @@ bench-networks *ARGS:
 bench-studies *ARGS:
     python3 reproduce/benchmarks/studies.py {{program}} "$@"
 
+# Compare the precision of --time with benchopt's
+[private]
+bench-timing *ARGS:
+    python3 reproduce/benchmarks/timing/run.py {{program}} "$@"
+
 # Compare the search with a dense grid and TPE
 [private]
 bench-search *ARGS:

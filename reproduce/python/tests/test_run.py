@@ -177,3 +177,13 @@ def test_committed_results_load_without_a_run() -> None:
     table = results.tables.filter(experiment="journal-rounds", metric="rounds", method="journal")
     assert rounds["median"].to_list() == table["median"].to_list() != []
     assert set(results.parts["claim"]) <= set(results.claims["claim"])
+
+
+def test_a_timed_run_has_seconds_in_its_table_and_curves() -> None:
+    run = reproduce.run("sparsified-sgd/demo", size="smoke", time=2, jobs=1)
+    times = run.table.filter(metric="seconds")
+    assert sorted(times["method"]) == ["dense", "top-k"]
+    assert (times["median"] > 0).all()
+    seconds, loss = (run.curves.filter(metric=metric) for metric in ["seconds", "loss"])
+    assert seconds.select("cell", "step").equals(loss.select("cell", "step"))
+    assert "demo-loss-seconds" in run.figures

@@ -177,6 +177,11 @@ fn an_export_has_the_stored_times_even_without_the_tables() {
     let latex = String::from_utf8_lossy(&latex.collect::<Vec<_>>()).into_owned();
     assert!(latex.contains("the CPU time of one thread"), "{latex}");
 
+    // Only the times differ from those of an ordinary run.
+    folder.succeed(&["run", "--name", "untimed"]);
+    let comparison = folder.succeed(&["compare", "untimed", "first"]);
+    assert!(!comparison.contains("other results"), "{comparison}");
+
     let stored = "scratch/quick/variant-first/halving/timings.json";
     folder.write(
         stored,

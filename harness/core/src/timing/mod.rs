@@ -46,6 +46,8 @@ pub struct Timings {
 /// The times of one cell.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct CellTimes {
+    /// The digest of the results that every replay gave, without the times.
+    pub digest: String,
     /// The steps at which it recorded or ended. A cell without curves has only step 0, for its total.
     pub steps: Vec<u64>,
     /// For each round, the time of the marked work up to each step.

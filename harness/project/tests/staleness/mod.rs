@@ -3,6 +3,7 @@
 mod edits;
 mod planning;
 mod preserving;
+mod repeating;
 
 use std::collections::BTreeMap;
 use std::fs;

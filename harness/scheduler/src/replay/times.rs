@@ -26,6 +26,8 @@ pub(super) struct Laps {
     /// The marked time up to each step, in increasing order.
     times: Vec<(u64, Elapsed)>,
     is_concurrent: bool,
+    /// The digest of its results.
+    digest: String,
 }
 
 /// Returns a time for each step at which a run has recorded or ended.
@@ -33,15 +35,15 @@ pub(super) fn laps(run: &Run, reading: Reading) -> Result<Laps, Misuse> {
     if reading.total.wall == 0 {
         return Err(Misuse::NoMarks);
     }
-    let is_concurrent = reading.is_concurrent;
+    let with_times = |times| Laps {
+        times,
+        is_concurrent: reading.is_concurrent,
+        digest: run.records.digest(&run.outcome),
+    };
     let curves = || run.records.curves.values();
     if curves().next().is_none() {
         let step = end_step(&run.outcome).unwrap_or_default();
-        let times = vec![(step, reading.total)];
-        return Ok(Laps {
-            times,
-            is_concurrent,
-        });
+        return Ok(with_times(vec![(step, reading.total)]));
     }
     if reading.has_recorded_inside {
         return Err(Misuse::RecordsInside);
@@ -68,10 +70,7 @@ pub(super) fn laps(run: &Run, reading: Reading) -> Result<Laps, Misuse> {
     if !times.is_sorted_by(|(_, a), (_, b)| a.wall <= b.wall && a.thread <= b.thread) {
         return Err(Misuse::InvalidTimes);
     }
-    Ok(Laps {
-        times,
-        is_concurrent,
-    })
+    Ok(with_times(times))
 }
 
 const fn end_step(outcome: &Outcome) -> Option<u64> {
@@ -126,6 +125,7 @@ impl Replays {
 
         let cells = own().map(|(cell, rounds)| {
             let times = CellTimes {
+                digest: rounds[0].digest.clone(),
                 steps: rounds[0].steps().collect(),
                 nanoseconds: rounds.iter().map(|laps| laps.nanoseconds(clock)).collect(),
             };

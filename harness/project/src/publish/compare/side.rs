@@ -14,6 +14,7 @@ use crate::publish::inputs::Inputs;
 use crate::publish::latest;
 use crate::publish::verdicts::verdicts;
 use crate::records::staleness::record::{self, Record};
+use crate::run::timing::stored::ignore_times;
 use crate::run::variant::{self, PREFIX};
 use crate::workspace::Project;
 use crate::workspace::git;
@@ -110,11 +111,15 @@ impl ReportSet {
         let key: Key = ["paper", "size"]
             .map(|field| claims[field].as_str().unwrap_or_default().to_owned())
             .into();
-        let report = Compared {
+        let mut report = Compared {
             verdicts: verdicts(folder),
             is_variant: folder.ancestors().any(is_variant),
             report: Report::read(folder).ok(),
         };
+
+        if let Some(report) = &mut report.report {
+            ignore_times(folder, &key.0, report);
+        }
 
         let mut inputs = Inputs::read(project, folder);
         if !report.is_variant {

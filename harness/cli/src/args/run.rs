@@ -43,7 +43,7 @@ pub(crate) struct RunArguments {
     /// The metric by which tuning chooses [default: the experiment's `tune-on`, or its only metric]
     #[arg(long, value_name = "METRIC")]
     pub(crate) tune_on: Option<String>,
-    /// Add a parameter combination to an experiment with explicit combinations (`cases` in `paper.toml`)
+    /// Add parameter combinations to an experiment with `cases` in `paper.toml`, such as `method=sgd,lr=0.1,1`
     #[arg(long, value_name = "AXIS=V,AXIS=V")]
     pub(crate) case: Vec<String>,
     /// Run on your own CSV, Parquet or LIBSVM file, or a folder of texts. NAME is the dataset that it replaces,

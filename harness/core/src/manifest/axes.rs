@@ -1,11 +1,11 @@
-//! Reads axes, explicit cases, per-size values and selections.
+//! Reads axes, per-size values and selections.
 
 use std::collections::BTreeMap;
 
 use super::keys::CONDITION;
 use super::metrics::resolve_entries;
-use super::range;
 use super::reader::{Node, Table};
+use super::{cases, range};
 use crate::axes::Axes;
 use crate::diagnostics::Problem;
 use crate::model::{Choice, Selection};
@@ -100,7 +100,7 @@ fn read_layers<'a>(table: &Table<'a>, shared: &BTreeMap<&'a str, Node<'a>>) -> G
         }
     }
 
-    grid.cases = cases(table, &grid, &defaults);
+    grid.cases = cases::read(table, &grid, &defaults);
     grid
 }
 
@@ -121,7 +121,7 @@ fn add_axis<'a>(grid: &mut Grid<'a>, location: Node<'a>, entry: Node<'a>) {
 }
 
 /// Returns whether an entry's key can name an axis, and reports it if not.
-fn check_axis_name(axis: Node<'_>) -> bool {
+pub(super) fn check_axis_name(axis: Node<'_>) -> bool {
     if RESERVED.contains(&axis.key) {
         let message = format!("`{}` cannot be the name of an axis", axis.key);
         let note = "tables and the names of cells use this word for something else";
@@ -234,44 +234,4 @@ fn limit(table: &Table<'_>, inclusive: &str, exclusive: &str, default: f64) -> O
             None
         }
     }
-}
-
-/// Reads the cases. They must have the same keys, none of which is an axis of the product grid.
-fn cases(table: &Table<'_>, grid: &Grid<'_>, defaults: &Axes) -> Vec<Axes> {
-    let product: Vec<String> = grid.axis_nodes.keys().cloned().collect();
-    let defaults = defaults.without(&product);
-    let nodes = table
-        .get("cases")
-        .and_then(|node| node.array("tables"))
-        .unwrap_or_default();
-    if nodes.is_empty() && !defaults.is_empty() {
-        return vec![defaults];
-    }
-
-    let mut cases: Vec<Axes> = Vec::new();
-    for node in nodes {
-        for entry in node.entries("axis values") {
-            check_axis_name(entry);
-            if grid.axis_nodes.contains_key(entry.key) {
-                let message = format!("`{}` is an axis of the grid already", entry.key);
-                let note =
-                    "the grid is combined with every case, so an axis belongs to only one of them";
-                entry.at_key().reject(message, note);
-            }
-        }
-
-        let case = defaults.overlaid(&point(node));
-        let first = cases.first().unwrap_or(&case);
-        if !first.names().eq(case.names()) {
-            let names: Vec<&str> = first.names().collect();
-            let problem =
-                Problem::new(node.span, "this case has different keys from the first one")
-                    .note(format!("the first case has: {}", names.join(", ")));
-            node.push(problem.note("`defaults` gives values to those that a case leaves out"));
-        } else if cases.contains(&case) && !case.is_empty() {
-            node.problem(format!("the case `{case}` appears twice"));
-        }
-        cases.push(case);
-    }
-    cases
 }

@@ -1,8 +1,8 @@
 //! Overrides axis values and tuning for one run.
 
-use super::domains;
 use super::rules::{MAX_STEPS, is_step, too_many};
 use super::tuning::{metric_names, missing_direction, tuning};
+use super::{cases, domains};
 use crate::axes::Axes;
 use crate::diagnostics::{list, nearest};
 use crate::grid::{self, MAX_POINTS};
@@ -27,15 +27,23 @@ impl AxisValues {
     pub(super) fn apply(&self, spec: &mut ExperimentSpec) {
         let only = self.experiment.as_ref();
         if only.is_none_or(|only| *only == spec.name) && spec.axis_names().contains(&&*self.axis) {
-            spec.cases = cases_without(&spec.cases, &self.axis);
-            let values = PerSize::same(self.values.clone());
-            spec.axes.insert(self.axis.clone(), values);
+            set_at_every_size(spec, &self.axis, self.values.clone());
         }
     }
 }
 
-/// Replaces the values of an axis at one size. An axis of the explicit cases becomes a grid axis, so every case
-/// takes every value at all sizes. The same applies to an axis that only controls set.
+/// Gives every case that has an axis all of these values. A new axis joins the grid.
+fn set_at_every_size(spec: &mut ExperimentSpec, axis: &str, values: Vec<Value>) {
+    if spec.is_partial_axis(axis) {
+        spec.cases = cases::with_values(&spec.cases, axis, &values);
+    } else {
+        spec.cases = cases::without(&spec.cases, axis);
+        spec.axes.insert(axis.to_owned(), PerSize::same(values));
+    }
+}
+
+/// Replaces the values of an axis at one size. For an axis of the explicit cases, every case that has it takes every
+/// value at all sizes. The same applies to an axis that only controls set.
 ///
 /// The resulting cells are planned and run as usual, but a claim may select none of them.
 ///
@@ -73,8 +81,7 @@ pub fn override_axis(
     if let Some(slot) = spec.axes.get_mut(axis) {
         slot.set(size, values);
     } else {
-        spec.cases = cases_without(&spec.cases, axis);
-        spec.axes.insert(axis.to_owned(), PerSize::same(values));
+        set_at_every_size(spec, axis, values);
     }
     check_grid_size(spec, size)
 }
@@ -109,19 +116,6 @@ fn check_values(spec: &ExperimentSpec, axis: &str, values: &[Value]) -> Result<(
     Ok(())
 }
 
-/// Removes an axis from explicit cases, and drops those that become empty or duplicates.
-fn cases_without(cases: &[Axes], axis: &str) -> Vec<Axes> {
-    let removed = [axis.to_owned()];
-    let mut remaining = Vec::new();
-    for case in cases {
-        let case = case.without(&removed);
-        if !case.is_empty() && !remaining.contains(&case) {
-            remaining.push(case);
-        }
-    }
-    remaining
-}
-
 /// Rejects a grid that is too large, before building it.
 fn check_grid_size(spec: &ExperimentSpec, size: Size) -> Result<(), String> {
     let count = grid::count_points(spec, size);
@@ -133,39 +127,49 @@ fn check_grid_size(spec: &ExperimentSpec, size: Size) -> Result<(), String> {
     Ok(())
 }
 
-/// Adds a point to an experiment's explicit cases. An omitted axis takes the value that all other cases share.
+/// Adds every combination of the `given` values to an experiment's explicit cases. An omitted axis takes the value that
+/// the other cases of that method share.
 ///
 /// # Errors
 /// An experiment without cases, an unknown axis, an omitted axis on which the cases differ, or a duplicate case.
-pub fn add_case(manifest: &mut Manifest, experiment: &str, given: &Axes) -> Result<(), String> {
+pub fn add_cases(
+    manifest: &mut Manifest,
+    experiment: &str,
+    given: &[(&str, Vec<Value>)],
+) -> Result<(), String> {
     let spec = experiment_mut(manifest, experiment)?;
-    let Some(first) = spec.cases.first() else {
+    if spec.cases.is_empty() {
         return Err(format!(
             "experiment `{experiment}` has no explicit cases; its axes are set one by one: {}",
             list(&spec.axis_names())
         ));
-    };
-
-    let names: Vec<String> = first.names().map(str::to_owned).collect();
-    if let Some(name) = given.names().find(|name| first.get(name).is_none()) {
-        let context = format!(" of the cases of experiment `{experiment}`");
-        return Err(unknown("axis", name, &context, &names));
     }
-    for (name, value) in first.iter() {
-        let is_shared = spec.cases.iter().all(|case| case.get(name) == Some(value));
-        if given.get(name).is_none() && !is_shared {
-            return Err(format!(
-                "the case needs a value for `{name}`; others have: {}",
-                list(&spec.axis_values(name, Size::Smoke))
-            ));
+
+    let names: Vec<String> = spec.case_axes().into_iter().map(str::to_owned).collect();
+    let mut count: u64 = 1;
+    for (axis, values) in given {
+        if !names.iter().any(|name| name == axis) {
+            let context = format!(" of the cases of experiment `{experiment}`");
+            return Err(unknown("axis", axis, &context, &names));
         }
+        check_values(spec, axis, values)?;
+        count = count.saturating_mul(values.len() as u64);
+    }
+    if count > MAX_POINTS {
+        return Err(format!(
+            "these are {count} cases; allowed: up to {MAX_POINTS}"
+        ));
     }
 
-    let case = first.overlaid(given);
-    if spec.cases.contains(&case) {
-        return Err(format!("the case `{case}` already exists"));
+    let mut added = Vec::new();
+    for point in cases::combinations(&Axes::new(), given) {
+        let case = cases::complete(&spec.cases, &point)?;
+        if spec.cases.contains(&case) {
+            return Err(format!("the case `{case}` already exists"));
+        }
+        added.push(case);
     }
-    spec.cases.push(case);
+    spec.cases.extend(added);
     Ok(())
 }
 

@@ -205,11 +205,11 @@ pub(super) fn varying_axes<'a>(mut points: impl Iterator<Item = &'a Axes>) -> BT
     let Some(first) = points.next() else {
         return BTreeSet::new();
     };
-    points
-        .flat_map(Axes::iter)
-        .filter(|(name, value)| first.get(name) != Some(value))
-        .map(|(name, _)| name.to_owned())
-        .collect()
+    let differing = |point: &'a Axes| {
+        let names = point.names().chain(first.names());
+        names.filter(move |name| point.get(name) != first.get(name))
+    };
+    points.flat_map(differing).map(str::to_owned).collect()
 }
 
 /// Returns whether a test reads the extreme over several cells, and so applies to each of them.

@@ -290,4 +290,11 @@ impl Control {
         });
         point.overlaid(&self.set.only(settable))
     }
+
+    /// Returns whether it sets one of these axes, or selects cells by one.
+    pub(crate) fn names_any(&self, axes: &[String]) -> bool {
+        let is_named =
+            |axis: &String| self.set.get(axis).is_some() || self.select.0.contains_key(axis);
+        axes.iter().any(is_named)
+    }
 }

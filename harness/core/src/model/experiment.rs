@@ -61,7 +61,8 @@ pub struct ExperimentSpec {
     pub is_on_request: bool,
     /// The product grid, by axis.
     pub axes: BTreeMap<String, PerSize<Vec<Value>>>,
-    /// Points that the grid is multiplied with; empty means one point without axes.
+    /// Points that the grid is multiplied with; empty means one point without axes. A method's cases
+    /// lack the axes that only other methods have.
     pub cases: Vec<Axes>,
     /// The number of independent runs of each point.
     pub replicates: PerSize<u32>,
@@ -135,9 +136,21 @@ impl ExperimentSpec {
     /// Returns the sorted names of all axes, including those of the cases.
     pub fn axis_names(&self) -> Vec<&str> {
         let mut names: Vec<&str> = self.axes.keys().map(String::as_str).collect();
-        names.extend(self.cases.first().into_iter().flat_map(Axes::names));
+        names.extend(self.case_axes());
         names.sort_unstable();
         names
+    }
+
+    /// Returns the names of the axes that any case has.
+    pub fn case_axes(&self) -> BTreeSet<&str> {
+        let runs = self.cases.chunk_by(|a, b| a.names().eq(b.names()));
+        runs.flat_map(|run| run[0].names()).collect()
+    }
+
+    /// Returns whether some cases have an axis, and others do not.
+    pub fn is_partial_axis(&self, name: &str) -> bool {
+        let having = self.cases.iter().filter(|case| case.get(name).is_some());
+        (1..self.cases.len()).contains(&having.count())
     }
 
     /// Returns the distinct values of an axis at one size, sorted.

@@ -1,5 +1,6 @@
 //! The core's integration tests, as one binary.
 
+mod cases;
 mod claims;
 mod claims_audit;
 mod claims_baselines;

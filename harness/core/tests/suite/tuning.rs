@@ -204,6 +204,37 @@ cases = [{ method = "a", lr = 2 }, { method = "a", lr = 3 }, { method = "b", lr 
 }
 
 #[test]
+fn a_method_without_the_tuned_axis_runs_once_and_has_no_pilots() {
+    let cases = r#"axes = { steps = 2 }
+cases = [{ method = "a", lr = [1, 2, 3] }, { method = "b" }]
+# "#;
+    let make = |cell: &Cell| match cell.axes.get("lr") {
+        Some(_) => valley(cell),
+        None => {
+            let (outcome, mut records) = curves(&[1, 2], &[("loss", &|_| 4.0)]);
+            records.scalars.insert("used".into(), 8.0);
+            (outcome, records)
+        }
+    };
+    let text = edited(&[("axes = ", cases), (TEST, &RATIO.replace("loss", "used"))]);
+    assert_reads(&text, make, &[0.25]);
+    assert_eq!(grid::cells(&parse(&text), Size::Quick).len(), 3 * 12 + 6);
+
+    // A control that switches the method drops the axis, or tunes it.
+    for (from, to, used) in [("a", "b", [2.0, 8.0]), ("b", "a", [8.0, 2.0])] {
+        let test = format!(r#"metric = "used", where = {{ method = "{from}" }}"#);
+        let control = format!(
+            r#"controls = [{{ name = "other", set = {{ method = "{to}" }}, because = "It differs." }}]"#
+        );
+        assert_reads(
+            &(edited(&[("axes = ", cases), (TEST, &test)]) + &control),
+            make,
+            &used,
+        );
+    }
+}
+
+#[test]
 fn several_axes_are_tuned_together() {
     let text = edited(&[
         ("steps = 2", "steps = 2, n = [1, 5]"),

@@ -94,10 +94,7 @@ pub(super) fn note(experiment: &ExperimentSpec) -> Option<String> {
 /// Returns the cases, unless the lists of axis values already describe them.
 fn cases(experiment: &ExperimentSpec) -> Vec<String> {
     const MAX_CASES: usize = 8;
-    let joint = experiment
-        .cases
-        .first()
-        .is_some_and(|case| case.names().count() > 1);
+    let joint = experiment.cases.iter().any(|case| case.names().count() > 1);
     if joint && experiment.cases.len() <= MAX_CASES {
         experiment
             .cases

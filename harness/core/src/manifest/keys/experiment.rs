@@ -1,6 +1,6 @@
 //! The keys of experiments. As a size, `paper` is the manifest's name for `full`.
 
-use super::common::{AXIS, ESTIMAND, LIMITS, METRIC_TEXT, SCALE, TUNED_AXIS, WHERE};
+use super::common::{AXIS, ESTIMAND, LIMITS, METRIC_TEXT, SCALE, TUNED_AXIS, VALUES, WHERE};
 use super::form::Kind::{
     Either, Flag, Line, List, Map, Name, Number, OneOrMore, Sizes, Table, Text, Value, Integer, Words,
 };
@@ -74,8 +74,9 @@ pub(in crate::manifest) static EXPERIMENT: Form = Form {
         optional("axes", Either(&[Map(&AXIS), List(&Either(&[Name, Map(&AXIS)]))]), "The product grid: values by \
              axis, or a list of such tables and names from `[axes]`.",
             "[\"nodes\", { steps = { smoke = 10, quick = 1e4 } }]"),
-        optional("cases", List(&Map(&Value)), "Explicit points, each combined with the whole grid.",
-            "[{ graph = \"path\", nodes = 9 }]"),
+        optional("cases", List(&Map(&VALUES)), "Small grids, each combined with the whole of `axes`. Cases that differ in a \
+             word may have different keys, for which the code takes an `Option` or a default argument.",
+            "[{ method = \"sgd\", step-size = [0.1, 1] }, { method = \"newton\" }]"),
         optional("defaults", Map(&Value), "Values for the axes that a case omits.",
             "{ momentum = 0 }"),
         optional("tune", OneOrMore(&Either(&[Name, Table(&TUNED_AXIS)])), "Axes on which each combination of the other \

@@ -58,6 +58,12 @@ fn check_last_step(subject: Subject<'_>) {
         return;
     }
 
+    if spec.is_partial_axis(&schedule.until) {
+        let message = format!("some cases have no `{}`", schedule.until);
+        let note = "this axis sets the last step; give it in every case, or in `defaults`";
+        return subject.draft.locate("cases").at_key().reject(message, note);
+    }
+
     for size in Size::ALL {
         let values = spec.axis_values(&schedule.until, size);
         if let Some(value) = values.iter().find(|value| !recorded::is_step(value)) {

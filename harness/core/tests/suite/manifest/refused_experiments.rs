@@ -39,7 +39,10 @@ fn grid() {
             "an axis of grid and cases",
             &[("data = \"asym\"", "batch = 3\ndata = \"asym\"")],
         ),
-        ("cases with other keys", &[("dimension = 4", "dim = 4")]),
+        (
+            "cases with other keys",
+            &[("data = \"iris\"\ndimension = 4", "data = \"asym\"\ndim = 4")],
+        ),
         (
             "a case twice",
             &[(

@@ -3,30 +3,37 @@
 use harness_core::manifest::Manifest;
 use harness_core::{Axes, Value};
 
-/// Returns an experiment's cases at these values of an axis; `None` if every case should take every value.
+/// Returns an experiment's cases at these values of an axis; `None` if every case that has it should take every value.
 ///
 /// A method keeps its own cases, and any other setting keeps its own grid of the tuned axes. A value that no case has
-/// takes those of all the others.
+/// takes those of all the others, or only of those with the most axes.
 pub(super) fn select(
     manifest: &Manifest,
     experiment: &str,
     axis: &str,
     values: &[Value],
 ) -> Option<Vec<Axes>> {
-    let cases = &manifest.experiment(experiment)?.cases;
+    let spec = manifest
+        .experiment(experiment)
+        .filter(|spec| !spec.is_partial_axis(axis))?;
+    let cases = &spec.cases;
     let has = |case: &Axes, value: &Value| case.get(axis) == Some(value);
     let is_known = |value: &Value| cases.iter().any(|case| has(case, value));
 
     let mut free = manifest
         .tuning(experiment)
         .map_or_else(Vec::new, |tuning| tuning.axes.clone());
-    let has_own_grids = free
-        .iter()
-        .any(|name| cases.iter().any(|case| case.get(name).is_some()));
+    let has_own_grids = spec
+        .case_axes()
+        .into_iter()
+        .any(|name| free.iter().any(|tuned| tuned == name) || spec.is_partial_axis(name));
     let is_method =
         axis == "method" || (has_own_grids && values.iter().all(|value| value.as_text().is_some()));
     let is_tuned = free.iter().any(|name| name == axis);
-    if !(is_method || (has_own_grids && !is_tuned)) || !values.iter().any(is_known) {
+    let fullest = cases.iter().max_by_key(|case| case.names().count())?;
+    let has_all_axes = |case: &Axes| case.names().eq(fullest.names());
+    let is_product = !values.iter().any(is_known) && cases.iter().all(has_all_axes);
+    if !(is_method || (has_own_grids && !is_tuned)) || is_product {
         return None;
     }
 
@@ -39,7 +46,8 @@ pub(super) fn select(
                 .iter()
                 .any(|other| has(other, value) && is_same_setting(case, other));
             let changed = case.clone().with(axis, value.clone());
-            if (has(case, value) || !has_own) && !selected.contains(&changed) {
+            let is_lent = !has_own && (!is_method || has_all_axes(case));
+            if (has(case, value) || is_lent) && !selected.contains(&changed) {
                 selected.push(changed);
             }
         }
@@ -76,6 +84,29 @@ scalars = { loss = "the loss" }
         };
         let cases = select(&manifest, "runs", axis, values)?;
         Some(cases.iter().map(name).collect::<Vec<_>>().join(", "))
+    }
+
+    #[test]
+    fn a_method_without_a_setting_neither_gets_nor_lends_one() {
+        let text = r#"schema = 2
+paper.title = "Grids"
+[[experiment]]
+name = "runs"
+cases = [{ solver = "newton" }, { solver = "sgd", lr = [1, 2] }]
+replicates = 6
+scalars = { loss = "the loss" }
+"#;
+        let manifest = parse("grids/paper.toml", text).unwrap();
+        let cases = |axis, value: Value| {
+            let cases = select(&manifest, "runs", axis, &[value])?;
+            Some(cases.iter().map(Axes::to_string).collect::<Vec<_>>())
+        };
+        assert_eq!(cases("solver", "newton".into()).unwrap(), ["solver=newton"]);
+        assert_eq!(
+            cases("solver", "new".into()).unwrap(),
+            ["lr=1 solver=new", "lr=2 solver=new"]
+        );
+        assert_eq!(cases("lr", 1.into()), None);
     }
 
     #[test]

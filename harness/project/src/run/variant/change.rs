@@ -3,8 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use anyhow::Result;
-use harness_core::manifest::{ExperimentSpec, Manifest, add_case, override_axis};
-use harness_core::{Axes, Paper, Size};
+use harness_core::manifest::{ExperimentSpec, Manifest, add_cases, override_axis};
+use harness_core::{Paper, Size};
 
 use super::cases;
 use super::unknown::{only_at_larger_size, unknown_axis};
@@ -26,8 +26,8 @@ pub(crate) struct ManifestChange {
 enum ChangeKind {
     /// Sets an axis to these values, as typed.
     Values(String, Vec<String>),
-    /// Adds a case with these values, as typed, by axis.
-    Case(BTreeMap<String, String>),
+    /// Adds a case for each combination of these values, as typed, by axis.
+    Case(BTreeMap<String, Vec<String>>),
     /// Replaces the named dataset.
     Data(String),
 }
@@ -79,18 +79,24 @@ impl ManifestChange {
         })
     }
 
-    /// Parses `[EXPERIMENT.]AXIS=V,AXIS=V`.
+    /// Parses `[EXPERIMENT.]AXIS=V,AXIS=V1,V2`.
     fn parse_case(text: &str) -> Result<Self> {
         let flag = format!("--case {text}");
         let mut experiment = None;
-        let mut case = BTreeMap::new();
-        for pair in split(text) {
-            let Some((name, value)) = pair.split_once('=') else {
+        let mut case: BTreeMap<String, Vec<String>> = BTreeMap::new();
+        let mut last_axis = None;
+        for item in split(text) {
+            let mut value = item.as_str();
+            if let Some((name, first)) = item.split_once('=') {
+                let (named_experiment, axis) = split_experiment(name);
+                experiment = experiment.or(named_experiment);
+                last_axis = Some(axis.to_owned());
+                value = first;
+            }
+            let Some(axis) = last_axis.clone().filter(|_| !value.is_empty()) else {
                 return usage_error(format!("{flag}: expected AXIS=V,AXIS=V"));
             };
-            let (named_experiment, axis) = split_experiment(name);
-            experiment = experiment.or(named_experiment);
-            case.insert(axis.to_owned(), value.to_owned());
+            case.entry(axis).or_default().push(value.to_owned());
         }
 
         Ok(Self {
@@ -138,8 +144,8 @@ impl ManifestChange {
             _ if spec.waits_for(size).is_some() => false,
             ChangeKind::Values(axis, _) => has_axis(manifest, spec, axis),
             ChangeKind::Case(case) => {
-                let first = spec.cases.first();
-                first.is_some_and(|first| case.keys().all(|name| first.get(name).is_some()))
+                let axes = spec.case_axes();
+                case.keys().all(|name| axes.contains(name.as_str()))
             }
             ChangeKind::Data(name) => {
                 spec.datasets.contains(name) && reads(paper, spec, size, name)
@@ -211,14 +217,12 @@ impl ManifestChange {
                 })
             }
             ChangeKind::Case(case) => {
-                let values = case.iter().map(|(axis, text)| {
-                    (
-                        axis.clone(),
-                        spelling::add_value(manifest, size, axis, text),
-                    )
-                });
-                let case: Axes = values.collect();
-                add_case(manifest, experiment, &case)
+                let mut given = Vec::new();
+                for (axis, texts) in case {
+                    let value = |text: &String| spelling::add_value(manifest, size, axis, text);
+                    given.push((axis.as_str(), texts.iter().map(value).collect()));
+                }
+                add_cases(manifest, experiment, &given)
             }
             ChangeKind::Data(_) => Ok(()),
         };

@@ -28,6 +28,9 @@ BUILD_VARIABLE = re.compile(
 """The start of the environment variables that can change the compiled code."""
 RELATIVE_PATH = re.compile(rb"""(\bpath *= *["'])((?:\./)?\.\.[^"']*)""")
 """A path in a Cargo.toml that starts in a parent folder."""
+ALLOCATOR = "\n#[global_allocator]\nstatic ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;\n"
+"""The declaration that `criterion_main!` of harness-tools makes after 0.14.0."""
+ALLOCATOR_DEPENDENCY = '\n[dev-dependencies.mimalloc]\nversion = "0.1"\ndefault-features = false\n'
 
 
 class BuildError(Exception):
@@ -226,6 +229,25 @@ def without_incremental(source: Path) -> list[str]:
     return [f"--config=profile.release.package.{package}.{setting}" for package in packages for setting in settings]
 
 
+def declare_allocator(source: Path, packages: list[dict[str, Any]], selected: list[tuple[str, str]]) -> None:
+    """Gives an older revision's benchmarks the allocator of newer ones, so that a comparison measures only the code."""
+    files: dict[Path, Path] = {}
+    for package in packages:
+        for target in (one for one in package["targets"] if (package["name"], one["name"]) in selected):
+            text = Path(target["src_path"]).read_text(encoding="utf-8")
+            if "harness_tools::criterion" in text and "criterion_main!" in text and "global_allocator" not in text:
+                files[Path(target["src_path"])] = Path(package["manifest_path"])
+    if not files or b"mimalloc v" in output(source, "cargo", "tree", "--package=harness-tools", "--depth=1"):
+        return
+    for path, addition in {
+        **dict.fromkeys(files, ALLOCATOR),
+        **dict.fromkeys(files.values(), ALLOCATOR_DEPENDENCY),
+    }.items():
+        text = path.read_text(encoding="utf-8")
+        path.unlink()  # It may be a link to a file outside the copy.
+        path.write_text(text + addition, encoding="utf-8")
+
+
 def compile_targets(source: Path, selected: list[tuple[str, str]], *options: str) -> list[tuple[Path, Path]]:
     """Returns the executable and the package's folder of each selected target."""
     flags = sorted({f"--package={package}" for package, _ in selected} | {f"--bench={name}" for _, name in selected})
@@ -272,6 +294,7 @@ def build(root: Path, commit: str | None, heads: list[str], target: Path, keep: 
         library.write_text("//! Not used by these benchmarks.\n")
         # A new time would make Cargo compile it, and link the benchmarks, on every call.
         os.utime(library, (1, 1))
+    declare_allocator(source, packages, selected)
     options = separate_builds(source, packages)
     print(f"building {commit or 'the working tree'}", file=sys.stderr)
     built = compile_targets(source, selected, f"--target-dir={target}", *options)
@@ -300,7 +323,7 @@ def benchmarks_at(root: Path, commit: str | None, *patterns: str) -> dict[str, B
     workspace = metadata(root)
     target, heads = Path(workspace["target_directory"]), sorted({pattern.split("/")[0] for pattern in patterns})
     outside = [file.read_bytes() for files in outside_sources(root, workspace["packages"]).values() for file in files]
-    key = digest([heads, build_settings(root, target), *outside])
+    key = digest([heads, ALLOCATOR, build_settings(root, target), *outside])
     keep = target / "bench-history" / (commit or "working-tree") / key
     keep.parent.mkdir(parents=True, exist_ok=True)
     with (target / "bench-history/lock").open("w") as lock:

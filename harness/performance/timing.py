@@ -72,9 +72,6 @@ class Benchmark:
         times = ["--warm-up-time", str(seconds / 4), "--measurement-time", str(seconds)]
         # Outside a repository, the benchmark spends no time on recording its revision.
         env = {**os.environ, "CRITERION_HOME": str(home), "GIT_DIR": str(home / "none")}
-        # By default, glibc raises this threshold after each large `free`. The alignment of a large buffer, and with it
-        # the speed of SIMD loops, would then depend on the set-up of the file's other benchmarks.
-        env.setdefault("MALLOC_MMAP_THRESHOLD_", str(128 * 1024))
         command, clocks, errors = [str(self.executable), "--bench", *times, *options], [], ""
         with subprocess.Popen(
             command, cwd=self.folder, env=env, stdout=subprocess.DEVNULL, stderr=subprocess.PIPE, errors="replace"

@@ -9,9 +9,10 @@ pub mod svg;
 pub use {gungraun, insta};
 
 #[doc(hidden)]
-pub use origin::recording_origin;
+pub use {mimalloc::MiMalloc, origin::recording_origin};
 
-/// The criterion crate, with a `criterion_main!` that records the revision and processor of each timing.
+/// The criterion crate, with a `criterion_main!` that allocates as the program does, and records the revision and
+/// processor of each timing.
 pub mod criterion {
     pub use ::criterion::*;
 
@@ -19,10 +20,15 @@ pub mod criterion {
 }
 
 /// Defines a `main` function that runs these criterion groups, and records where their timings come from.
+///
+/// It also declares the program's allocator. This crate cannot, because a program that has its own may link it.
 #[doc(hidden)]
 #[macro_export]
 macro_rules! main_with_origin {
     ($($group:path),+ $(,)*) => {
+        #[global_allocator]
+        static ALLOCATOR: $crate::MiMalloc = $crate::MiMalloc;
+
         fn main() {
             $($crate::recording_origin($group);)+
             $crate::criterion::Criterion::default().configure_from_args().final_summary();

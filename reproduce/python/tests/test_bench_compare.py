@@ -25,6 +25,8 @@ elif sys.argv[1] == "metadata":
     package = {"name": "p", "targets": targets, "manifest_path": os.path.abspath("Cargo.toml"), "dependencies": []}
     packages = [{**package, "name": path.name} for path in pathlib.Path().glob("papers/*")] or [package]
     print(json.dumps({"target_directory": os.path.abspath("target"), "packages": packages}))
+elif sys.argv[1] == "tree":
+    print(pathlib.Path("tools").read_text())
 elif sys.argv[1] == "bench":
     print("cargo", *sys.argv[1:], file=sys.stderr)
     if pathlib.Path("time").read_text() == "broken":
@@ -77,6 +79,24 @@ def test_another_workload_is_no_regression() -> None:
     Path("doubled").touch()
     done = subprocess.run([sys.executable, SCRIPT, "HEAD"], check=False, capture_output=True, text=True)
     assert (done.returncode, done.stdout) == (125, "p/kernel: not compared, because its workload changed\n")
+
+
+@pytest.mark.usefixtures("repository")
+@pytest.mark.parametrize(("tools", "declarations"), [("criterion v0.8.0", 1), ("mimalloc v0.1.0", 0)])
+def test_every_revision_gets_the_allocator_once(tools, declarations, monkeypatch):
+    monkeypatch.syspath_prepend(SCRIPT.parent)
+    Path("tools").write_text(tools)
+    sources = {"a": "use harness_tools::criterion::*; criterion_main!(a);", "plain": "criterion::criterion_main!(b);"}
+    sources["b"] = sources["a"]
+    for name, text in sources.items():
+        Path(name).write_text(text)
+    targets = [{"name": name, "src_path": name} for name in sources]
+    packages = [{"name": "p", "manifest_path": "Cargo.toml", "targets": targets}]
+
+    importlib.import_module("executables").declare_allocator(Path.cwd(), packages, [("p", name) for name in sources])
+    counts = [Path(name).read_text().count("global_allocator") for name in ("a", "b", "plain")]
+    assert counts == [declarations, declarations, 0]
+    assert Path("Cargo.toml").read_text().count("mimalloc") == declarations
 
 
 @pytest.mark.usefixtures("repository")

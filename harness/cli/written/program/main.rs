@@ -4,6 +4,10 @@ use std::process::ExitCode;
 
 use harness_cli::Paper;
 
+/// An allocator that keeps freed memory for the next cell. The benchmarks use it too.
+#[global_allocator]
+static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
+
 /// Every paper, sorted by slug.
 const PAPERS: &[&Paper] = &[
 ];

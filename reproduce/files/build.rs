@@ -12,7 +12,12 @@ use flate2::write::GzEncoder;
 use revision::{git, head_files};
 
 /// Root files to embed besides pages and licences. A user's new workspace copies them.
-const ROOT_FILES: [&str; 3] = ["Cargo.toml", "Cargo.lock", "rust-toolchain.toml"];
+const ROOT_FILES: [&str; 4] = [
+    "Cargo.toml",
+    "Cargo.lock",
+    "clippy.toml",
+    "rust-toolchain.toml",
+];
 const FOLDERS: [&str; 7] = [
     "datasets", "docs", "examples", "harness", "papers", "races", "reports",
 ];

@@ -429,6 +429,9 @@ pub(crate) struct NewArguments {
     /// Start with one experiment on a dataset and a figure, without claims or page text
     #[arg(long, conflicts_with_all = ["race", "python", "command", "results", "arxiv"])]
     pub(crate) draft: bool,
+    /// Start with a benchmark of six solvers for logistic regression, to which you can add your own
+    #[arg(long, conflicts_with_all = ["race", "python", "command", "results", "arxiv", "draft"])]
+    pub(crate) solvers: bool,
     /// Title of the publication
     #[arg(long)]
     pub(crate) title: Option<String>,

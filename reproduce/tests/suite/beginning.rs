@@ -112,7 +112,13 @@ fn a_workspace_outside_takes_over_packages_and_profile() {
     assert!(read("reproduce/src/main.rs").is_ok_and(|text| text.contains("&smallest::PAPER,")));
     // A second paper joins the same workspace.
     world.succeed(&["new", "another", "--draft", "--outside", "mine"]);
+    world.succeed(&["new", "race-of-six", "--solvers", "--outside", "mine"]);
+    let code = read("papers/race-of-six/benches/kernels.rs").expect("a benchmark");
+    assert!(code.contains("use race_of_six::solvers"), "{code}");
     for file in [
+        "clippy.toml",
+        "papers/smallest/clippy.toml",
+        "papers/race-of-six/src/solvers.rs",
         "datasets/breast-cancer/breast_cancer.csv",
         "datasets/mnist/meta.toml",
         "justfile",
@@ -121,7 +127,7 @@ fn a_workspace_outside_takes_over_packages_and_profile() {
         assert!(world.path().join("mine").join(file).is_file(), "{file}");
     }
     let list = read("reproduce/Cargo.toml").expect("a program");
-    assert_eq!(lines(&list, "../papers/").len(), 2, "{list}");
+    assert_eq!(lines(&list, "../papers/").len(), 3, "{list}");
     world.succeed(&["new", "my-paper", "--outside", "printed"]);
     let refused = world.fail(2, &["new", "serde", "--outside", "half"]);
     assert!(refused.contains("named `serde` already"), "{refused}");

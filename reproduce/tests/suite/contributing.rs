@@ -33,3 +33,27 @@ fn the_walk_through_has_at_most_600_words() {
 fn the_example_conforms() {
     harness_testkit::conform(&example_paper::PAPER);
 }
+
+/// A copy of the benchmark must pass the tests that the program runs on all of its papers.
+#[test]
+fn the_benchmark_of_solvers_conforms() {
+    let papers = [&example_solvers::PAPER];
+    harness_testkit::conform_all(&papers);
+    harness_testkit::all_rows_are_used(&papers);
+    harness_testkit::named_values_run(&papers, &[]);
+}
+
+#[test]
+fn native_arithmetic_lifts_only_the_lints_on_floats() {
+    let rules = |folder: &str| {
+        let text = std::fs::read_to_string(repository().join(folder).join("clippy.toml"));
+        let lines = text.expect("it is there");
+        let lines = lines.lines().filter(|line| !line.trim().starts_with('#'));
+        lines.map(str::to_owned).collect::<Vec<_>>()
+    };
+    let mut expected = rules(".");
+    expected.retain(|line| !line.contains("\"f64::") && !line.contains("\"f32::"));
+    assert!(expected.iter().any(|line| line.contains("Instant::now")));
+    assert_eq!(rules("examples/my-paper"), expected);
+    assert_eq!(rules("examples/solvers"), expected);
+}

@@ -58,15 +58,18 @@ fn check_papers(session: &Session, slugs: &[String], arguments: &CheckArguments)
 
     let value = json!({
         "schema": 1, "papers": checked.papers, "claims": checked.claims, "cells": checked.cells,
-        "problems": checked.problems, "warnings": checked.warnings,
+        "benchmarks": checked.benchmarks, "problems": checked.problems, "warnings": checked.warnings,
         "without_stability": checked.without_stability,
     });
 
-    let counts = [
-        count(checked.papers, "paper"),
-        count(checked.claims, "claim"),
-        count(checked.cells, "cell"),
-    ];
+    let mut counts = Vec::new();
+    if checked.papers > 0 || checked.benchmarks == 0 {
+        counts.push(count(checked.papers, "paper"));
+    }
+    if checked.benchmarks > 0 {
+        counts.push(count(checked.benchmarks, "benchmark"));
+    }
+    counts.extend([count(checked.claims, "claim"), count(checked.cells, "cell")]);
     let mut summary = count(checked.problems.len(), "problem");
     if !checked.warnings.is_empty() {
         summary = format!("{summary}, {}", count(checked.warnings.len(), "warning"));

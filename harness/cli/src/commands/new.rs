@@ -3,6 +3,7 @@
 pub(crate) mod files;
 mod names;
 mod python;
+mod templates;
 mod workspace;
 
 use std::path::{Path, PathBuf};
@@ -14,41 +15,11 @@ use serde_json::json;
 
 use self::files::{Changes, read};
 use self::names::{check_name, check_slug};
+use self::templates::{PAPER, Template};
 use self::workspace::{HarnessSource, compile_incrementally, create_workspace};
 use crate::args::NewArguments;
 use crate::exit::Status;
 use crate::session::Session;
-
-/// The template: the example paper of CONTRIBUTING.md.
-const MANIFEST: &str = include_str!("../../written/paper/paper.toml");
-const EXAMPLE: [(&str, &str); 6] = [
-    (
-        "Cargo.toml",
-        include_str!("../../written/paper/package.toml"),
-    ),
-    ("src/lib.rs", include_str!("../../written/paper/lib.rs")),
-    ("src/sgd.rs", include_str!("../../written/paper/sgd.rs")),
-    (
-        "benches/kernels.rs",
-        include_str!("../../written/paper/kernels.rs"),
-    ),
-    ("README.md", include_str!("../../written/paper/readme.md")),
-    ("SHEET.md", include_str!("../../written/paper/sheet.md")),
-];
-
-/// The template of `--draft`.
-const DRAFT_MANIFEST: &str = include_str!("../../written/draft/paper.toml");
-const DRAFT: [(&str, &str); 3] = [
-    (
-        "Cargo.toml",
-        include_str!("../../written/draft/package.toml"),
-    ),
-    ("src/lib.rs", include_str!("../../written/draft/lib.rs")),
-    (
-        "benches/kernels.rs",
-        include_str!("../../written/draft/kernels.rs"),
-    ),
-];
 
 const LINTS: &str = "[lints]\nworkspace = true\n\n";
 
@@ -107,13 +78,9 @@ fn new_rust_paper(
 
     let has_lints = read(&root.join("Cargo.toml"))?.contains("[workspace.lints");
     changes.write(&folder.join("paper.toml"), manifest_text)?;
-    let (files, package) = if arguments.draft {
-        (&DRAFT[..], "example-draft")
-    } else {
-        (&EXAMPLE[..], "example-paper")
-    };
-    for (name, template) in files {
-        let mut text = rename_package(template, package, slug);
+    let template = Template::of(arguments);
+    for (name, text) in template.files {
+        let mut text = rename_package(text, template.package, slug);
         if !has_lints {
             text = text.replace(LINTS, "");
         }
@@ -127,13 +94,7 @@ fn new_rust_paper(
 
     let value =
         json!({ "schema": 1, "root": root, "paper": slug, "folder": folder, "edited": edited });
-    let contents = if arguments.draft {
-        "a draft with an experiment, a figure and a benchmark"
-    } else {
-        "an example with its algorithm, test, benchmark, claims and page"
-    };
-
-    let mut lines = vec![format!("wrote {}: {contents}", folder.display())];
+    let mut lines = vec![format!("wrote {}: {}", folder.display(), template.contents)];
     if !edited.is_empty() {
         let names = edited
             .iter()
@@ -186,7 +147,7 @@ fn rename_package(template: &str, package: &str, slug: &str) -> String {
 /// Returns a warning for each document of a paper that still has the template's text, whatever its title.
 pub(super) fn template_documents(project: &Project, slug: &str) -> Vec<String> {
     let mut warnings = Vec::new();
-    for (name, template) in EXAMPLE {
+    for (name, template) in PAPER.files {
         let path = Path::new("papers").join(slug).join(name);
         if path.extension() == Some("md".as_ref())
             && let Ok(text) = read(&project.root().join(&path))
@@ -204,17 +165,13 @@ pub(super) fn template_documents(project: &Project, slug: &str) -> Vec<String> {
 /// Returns the template's manifest with the given title and arXiv link.
 fn manifest_text(arguments: &NewArguments) -> Result<String> {
     let folder = format!("\"papers/{}/", arguments.slug);
-    let (template, old_title) = if arguments.draft {
-        (DRAFT_MANIFEST, "\"Step sizes of SGD\"")
-    } else {
-        (MANIFEST, "\"Acceleration by averaging\"")
-    };
-    let mut text = template.replacen("\"papers/my-paper/", &folder, 1);
+    let template = Template::of(arguments);
+    let mut text = template.manifest.replacen("\"papers/my-paper/", &folder, 1);
 
     if let Some(title) = &arguments.title {
         // A JSON string is also a valid TOML string.
         let title = json!(title).to_string();
-        text = text.replacen(old_title, &title, 1);
+        text = text.replacen(template.title, &title, 1);
     }
     if let Some(number) = arxiv(arguments)? {
         let links = format!("\nlinks = {{ arxiv = \"{number}\" }}\nbasis = ");

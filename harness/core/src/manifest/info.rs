@@ -26,6 +26,7 @@ pub(super) fn info(table: &Table<'_>, default_slug: &str) -> PaperInfo {
     PaperInfo {
         slug: slug(table, default_slug),
         title: table.text("title"),
+        is_benchmark: table.flag("benchmark"),
         authors: table.get("authors").and_then(authors).unwrap_or_default(),
         year: table.integer("year", 1500, 2500).unwrap_or_default(),
         venue: table.text("venue"),

@@ -12,6 +12,8 @@ pub struct PaperInfo {
     pub slug: String,
     /// The paper's title.
     pub title: String,
+    /// Whether it compares methods, and reproduces no publication.
+    pub is_benchmark: bool,
     /// The paper's authors.
     pub authors: Vec<String>,
     /// Year of publication; 0 if it is not given.

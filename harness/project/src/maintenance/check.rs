@@ -26,6 +26,8 @@ use crate::workspace::{LoadedPaper, Project};
 pub struct Checked {
     /// The number of papers.
     pub papers: usize,
+    /// The number of benchmarks, which are not among the papers.
+    pub benchmarks: usize,
     /// The number of claims.
     pub claims: usize,
     /// The number of cells at size quick.
@@ -57,8 +59,13 @@ impl Project {
 fn check(project: &Project, slugs: &[String], stamp: Stamp) -> Result<Checked> {
     let papers = project.load(slugs)?;
     project.warn_of_ignored_manifest(slugs);
+    let benchmarks = papers
+        .iter()
+        .filter(|it| it.manifest.paper.is_benchmark)
+        .count();
     let mut checked = Checked {
-        papers: papers.len(),
+        papers: papers.len() - benchmarks,
+        benchmarks,
         claims: papers.iter().map(|paper| paper.manifest.claims.len()).sum(),
         cells: papers
             .iter()
@@ -92,8 +99,9 @@ impl Checked {
         let slug = paper.slug();
         let file = project.manifest_name(slug);
         let has_requirements = project.is_main_repository();
+        let is_benchmark = paper.manifest.paper.is_benchmark;
 
-        if paper.manifest.is_draft() {
+        if paper.manifest.is_draft() && !is_benchmark {
             let needs = requirements::missing_keys(&paper.manifest).join(", ");
             let message = format!(
                 "{file} is a draft; publication needs a [[claim]], {needs}; see docs/manifest.md"
@@ -104,7 +112,9 @@ impl Checked {
                 self.warnings.push(message);
             }
         }
-        if has_requirements && !paper.manifest.is_draft() && !paper.manifest.has_leaderboard() {
+        let is_reproduction =
+            !(is_benchmark || paper.manifest.is_draft() || paper.manifest.has_leaderboard());
+        if has_requirements && is_reproduction {
             self.problems.extend(requirements::unmet(project, paper));
         } else if let Err(diagnostics) = manifest::evidence(&paper.paper, &file) {
             for diagnostic in &diagnostics.0 {

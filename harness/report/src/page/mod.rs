@@ -255,7 +255,8 @@ impl Renderer<'_> {
             .collect();
 
         if results.manifest.is_draft() {
-            self.add_page(FRONT_PAGE, "draft.md", context! { figures })
+            let is_benchmark = results.manifest.paper.is_benchmark;
+            self.add_page(FRONT_PAGE, "draft.md", context! { figures, is_benchmark })
         } else if results.has_full_size() || (self.has_statements && is_beside_full_size) {
             let page = sheet::sheet_view(results);
             self.add_page(FRONT_PAGE, "sheet.md", context! { page })?;
@@ -322,11 +323,11 @@ impl Renderer<'_> {
     }
 }
 
-/// Returns the figures of the front page. A draft shows all, and a paper with a worker its first by default.
+/// Returns the figures of the front page. A draft or a benchmark shows all, and a paper with a worker its first by default.
 fn front_figures(manifest: &Manifest) -> Vec<(&ExperimentSpec, &Figure)> {
     let experiments = manifest.experiments.iter();
     let mut all = experiments.flat_map(|spec| spec.figures.iter().map(move |it| (spec, it)));
-    if manifest.is_draft() {
+    if manifest.is_draft() || (manifest.paper.is_benchmark && manifest.paper.lead.is_none()) {
         return all.collect();
     }
 

@@ -107,6 +107,23 @@ fn every_output_gives_the_same_answer_and_marks_revisions() {
 }
 
 #[test]
+fn a_benchmark_is_listed_apart_and_enters_no_count() {
+    let [mut featured, plain, mut benchmark] = [paper(), paper(), paper()];
+    featured.paper.featured = Some(1);
+    benchmark.paper.is_benchmark = true;
+    let entries = [&featured, &plain, &benchmark].map(|manifest| IndexEntry {
+        manifest,
+        results: [(SIZE, results(manifest))].into(),
+        provenance: None,
+    });
+
+    let seeds = SeedsByPaper::new();
+    let [without, with] = [&entries[..2], &entries].map(|some| PaperList::new(some, &seeds));
+    assert_eq!(with.limits().unwrap(), without.limits().unwrap());
+    assert!(with.folders().unwrap().contains("## Benchmarks"));
+}
+
+#[test]
 fn search_ranks_keywords_above_claims() {
     let (mut plain, annotated) = (paper(), annotated());
     plain.claims[1].says = "Quantized top k updates converge.".into();

@@ -11,7 +11,7 @@ use harness_scheduler::Datasets;
 use super::files::{ATTRIBUTES, Changes, read};
 
 /// The dependencies copied from the repository's `Cargo.toml`, besides the harness.
-const PACKAGES: [&str; 5] = ["faer", "libm", "rand", "rand_chacha", "serde"];
+const PACKAGES: [&str; 6] = ["faer", "libm", "mimalloc", "rand", "rand_chacha", "serde"];
 
 /// The profile of a paper that is being edited, as it follows the paper's name.
 const INCREMENTAL: &str = " = { incremental = true, codegen-units = 256 }";
@@ -122,6 +122,7 @@ pub(super) fn create_workspace(
             manifest_outside(&read_source("Cargo.toml")?, sources),
         ),
         ("Cargo.lock", read_source("Cargo.lock")?),
+        ("clippy.toml", read_source("clippy.toml")?),
         ("rust-toolchain.toml", read_source("rust-toolchain.toml")?),
         (
             ".gitignore",

@@ -1,0 +1,1 @@
+../../../../examples/solvers/benches/kernels.rs

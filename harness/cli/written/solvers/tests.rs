@@ -1,0 +1,1 @@
+../../../../examples/solvers/src/tests.rs

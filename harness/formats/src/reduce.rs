@@ -159,7 +159,8 @@ impl<'a> ExperimentRuns<'a> {
                     series: series.clone(),
                     kind: *kind,
                     metric: (*metric).clone(),
-                    x,
+                    x: x.median,
+                    x_band: x.band(),
                     y,
                 }));
             }
@@ -167,14 +168,14 @@ impl<'a> ExperimentRuns<'a> {
         rows
     }
 
-    /// Summarises a metric at each step, against the step or the median of the metric `x`.
+    /// Summarises a metric at each step, against the step or the metric `x`.
     fn over_steps(
         &self,
         points: &[Axes],
         x: Option<&String>,
         metric: &str,
         kind: FigureKind,
-    ) -> Vec<(f64, Summary)> {
+    ) -> Vec<(Summary, Summary)> {
         let runs: Vec<&Run> = points.iter().flat_map(|point| self.runs(point)).collect();
         let values = match kind {
             FigureKind::Measured => self.ranked_by_step(&runs, metric),
@@ -186,32 +187,30 @@ impl<'a> ExperimentRuns<'a> {
             .into_iter()
             .filter_map(|(step, values)| {
                 let x = match &x_values {
-                    None => step as f64,
-                    Some(x_values) => {
-                        Summary::of(x_values.get(&step)?.clone(), Band::Range)?.median
-                    }
+                    None => Summary::of_one(step as f64),
+                    Some(x_values) => Summary::of(x_values.get(&step)?.clone(), self.band)?,
                 };
                 Some((x, Summary::of(values, self.band)?))
             })
             .collect()
     }
 
-    /// Summarises a metric's last value at each grid point, against the median of the scalar `x`.
+    /// Summarises a metric's last value at each grid point, against the scalar `x`.
     fn over_scalar(
         &self,
         points: &[Axes],
         x: &str,
         metric: &str,
         kind: FigureKind,
-    ) -> Vec<(f64, Summary)> {
+    ) -> Vec<(Summary, Summary)> {
         let summarise = |point: &Axes| {
             let scalars = self.runs(point).map(|run| run.records.scalars.get(x));
-            let x = Summary::of(scalars.flatten().copied().collect(), Band::Range)?.median;
+            let x = Summary::of(scalars.flatten().copied().collect(), self.band)?;
             let values = self.final_values(point, metric, kind);
             Some((x, Summary::of(values, self.band)?))
         };
         let mut line: Vec<_> = points.iter().filter_map(summarise).collect();
-        line.sort_by(|(a, _), (b, _)| a.total_cmp(b));
+        line.sort_by(|(a, _), (b, _)| a.median.total_cmp(&b.median));
         line
     }
 
@@ -222,7 +221,7 @@ impl<'a> ExperimentRuns<'a> {
         axis: &str,
         metric: &str,
         kind: FigureKind,
-    ) -> Vec<(f64, Summary)> {
+    ) -> Vec<(Summary, Summary)> {
         let mut values: BTreeMap<&Value, Vec<f64>> = BTreeMap::new();
         for point in points {
             if let Some(axis_value) = point.get(axis) {
@@ -234,7 +233,8 @@ impl<'a> ExperimentRuns<'a> {
         values
             .into_iter()
             .filter_map(|(axis_value, values)| {
-                Some((axis_value.as_f64()?, Summary::of(values, self.band)?))
+                let x = Summary::of_one(axis_value.as_f64()?);
+                Some((x, Summary::of(values, self.band)?))
             })
             .collect()
     }

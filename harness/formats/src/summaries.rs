@@ -13,6 +13,10 @@ use crate::{column, table};
 const FIGURE_COLUMNS: [&str; 9] = [
     "panel", "series", "kind", "metric", "x", "median", "low", "high", "n",
 ];
+/// The further columns of a figure whose runs differ on the horizontal axis.
+const X_BAND_COLUMNS: [&str; 2] = ["x_low", "x_high"];
+/// The last column of a figure that is drawn. It is wording, so reading ignores it.
+const X_LABEL_COLUMN: &str = "x_label";
 /// The columns after the axes. The count is not called `n`, which is a common axis name.
 const TABLE_COLUMNS: [&str; 5] = ["metric", "replicates", "median", "low", "high"];
 
@@ -63,6 +67,11 @@ impl Summary {
         }
     }
 
+    /// Returns the ends of the band, if they differ.
+    pub fn band(&self) -> Option<[f64; 2]> {
+        distinct([self.low, self.high])
+    }
+
     /// Summarises the values. NaN sorts last, as the worst value.
     ///
     /// Quantiles interpolate linearly between order statistics: the quantile `q` of `n` values has the zero-based
@@ -88,6 +97,10 @@ impl Summary {
             high,
         })
     }
+}
+
+fn distinct([low, high]: [f64; 2]) -> Option<[f64; 2]> {
+    low.total_cmp(&high).is_ne().then_some([low, high])
 }
 
 /// Returns a quantile of a non-empty sorted slice.
@@ -118,8 +131,10 @@ pub struct FigureRow {
     pub kind: FigureKind,
     /// The recorded metric.
     pub metric: String,
-    /// The value on the horizontal axis.
+    /// The value on the horizontal axis. For a recorded cost, this is the median over replicates.
     pub x: f64,
+    /// The ends of the band of `x`, if they differ.
+    pub x_band: Option<[f64; 2]>,
     /// The summary over replicates.
     pub y: Summary,
 }
@@ -172,7 +187,18 @@ pub struct TableRow {
 
 /// Returns whether a file holds the data of a figure.
 pub fn is_figure(bytes: &[u8]) -> bool {
-    csv::first_line(bytes) == FIGURE_COLUMNS.join(",")
+    csv::first_line(bytes) == figure_columns(bytes).join(",")
+}
+
+/// Returns the columns that a figure's file must have, given the optional ones in its header.
+fn figure_columns(bytes: &[u8]) -> Vec<&'static str> {
+    let has = |column: &str| csv::first_line(bytes).split(',').any(|name| name == column);
+    let mut columns = FIGURE_COLUMNS.to_vec();
+    if X_BAND_COLUMNS.into_iter().any(has) {
+        columns.extend(X_BAND_COLUMNS);
+    }
+    columns.extend(has(X_LABEL_COLUMN).then_some(X_LABEL_COLUMN));
+    columns
 }
 
 /// Returns whether a file is a table of a report.
@@ -188,8 +214,8 @@ fn spread<'a>(all: impl Iterator<Item = &'a Summary> + Clone) -> [Column; 3] {
     ]
 }
 
-/// Encodes a figure's points as CSV.
-pub fn write_figure(points: &[FigureRow]) -> Vec<u8> {
+/// Encodes a figure's points as CSV, with the label of its horizontal axis if that is known.
+pub fn write_figure(points: &[FigureRow], x_label: Option<&str>) -> Vec<u8> {
     let all = || points.iter();
     let mut columns = vec![
         column("panel", all().map(|row| row.panel.as_str())),
@@ -200,6 +226,13 @@ pub fn write_figure(points: &[FigureRow]) -> Vec<u8> {
     ];
     columns.extend(spread(all().map(|row| &row.y)));
     columns.push(column("n", all().map(|row| row.y.n as u64)));
+    if all().any(|row| row.x_band.is_some()) {
+        for (end, name) in X_BAND_COLUMNS.into_iter().enumerate() {
+            let ends = all().map(|row| row.x_band.map_or(row.x, |band| band[end]));
+            columns.push(column(name, ends));
+        }
+    }
+    columns.extend(x_label.map(|label| column(X_LABEL_COLUMN, all().map(|_| label))));
     csv::write([table(columns)], Audience::Report)
 }
 
@@ -229,7 +262,10 @@ fn read_panel(field: &str) -> String {
 
 /// Decodes a figure's points.
 pub fn read_figure(path: &Path, bytes: &[u8]) -> Result<Vec<FigureRow>, ReportError> {
-    rows(path, bytes, &FIGURE_COLUMNS)?
+    let columns = figure_columns(bytes);
+    let [low, high] = X_BAND_COLUMNS;
+    let has_x_band = columns.contains(&low);
+    rows(path, bytes, &columns)?
         .iter()
         .map(|row| {
             let kind = match row.text("kind")? {
@@ -246,6 +282,11 @@ pub fn read_figure(path: &Path, bytes: &[u8]) -> Result<Vec<FigureRow>, ReportEr
                 kind,
                 metric: row.text("metric")?.to_owned(),
                 x: row.value("x")?,
+                x_band: if has_x_band {
+                    distinct([row.value(low)?, row.value(high)?])
+                } else {
+                    None
+                },
                 y: row.summary("n")?,
             })
         })
@@ -299,6 +340,7 @@ mod tests {
             kind: FigureKind::Measured,
             metric: "loss".to_owned(),
             x,
+            x_band: None,
             y: Summary::of_one(2.0),
         };
         for (last, first_line) in [
@@ -308,7 +350,7 @@ mod tests {
         ] {
             let mut rows = vec![row("0", 1.0); 100];
             rows.push(last);
-            let bytes = write_figure(&rows);
+            let bytes = write_figure(&rows, None);
             let text = String::from_utf8_lossy(&bytes);
             assert_eq!(text.lines().nth(1), Some(first_line));
             assert_eq!(read_figure(Path::new("a"), &bytes).expect("valid"), rows);

@@ -176,6 +176,7 @@ fn curves(runs: &[&Run]) -> BTreeMap<String, Vec<FigureRow>> {
                 kind: FigureKind::Measured,
                 metric: metric.to_owned(),
                 x: step as f64,
+                x_band: None,
                 y: Summary::of(values, band)?,
             })
         });

@@ -235,6 +235,7 @@ fn profile(board: &Leaderboard<'_>) -> Draft {
                 kind: FigureKind::Measured,
                 metric: "score".to_owned(),
                 x,
+                x_band: None,
                 y: Summary::of_one(reached as f64 / runs.len() as f64),
             }
         }));
@@ -276,6 +277,7 @@ fn sensitivity_rows(board: &Leaderboard<'_>, sweeps: &[Sweep<'_>]) -> Vec<Figure
                     kind: FigureKind::Measured,
                     metric: LOSS.to_owned(),
                     x,
+                    x_band: None,
                     y,
                 }
             }));

@@ -47,7 +47,7 @@ pub fn file_stem(experiment: &str, id: &str) -> String {
 }
 
 impl Report {
-    /// Returns the report's CSV files, with every number in full precision.
+    /// Returns the report's CSV files, with every number in full precision. Rendering adds the labels of the figures.
     pub fn files(&self) -> Files {
         let mut files = Files::new();
         files.insert(
@@ -57,7 +57,8 @@ impl Report {
         files.insert("cells.csv".into(), outcomes::write(&self.cells));
 
         for (stem, rows) in &self.figures {
-            files.insert(format!("figures/{stem}.csv"), summaries::write_figure(rows));
+            let bytes = summaries::write_figure(rows, None);
+            files.insert(format!("figures/{stem}.csv"), bytes);
         }
         for (stem, table) in &self.tables {
             let is_trials = stem == TRIALS && table.axes.last().is_some_and(|axis| axis == TRIAL);

@@ -96,6 +96,11 @@ def rows(path):
         return list(csv.DictReader(file))
 
 
+def figure_points(path):
+    """Returns the rows of a figure's CSV file, without the label that releases up to 0.14 did not write."""
+    return [{name: field for name, field in row.items() if name != "x_label"} for row in rows(path)]
+
+
 def export_without_a_run(name, store):
     """Exports a named run to `tables`, and returns its cells."""
     segments = Path(store, "segments")

@@ -4,7 +4,17 @@ import subprocess
 from pathlib import Path
 
 import pytest
-from released import PROGRAM, check, edited, enter_copy, export_without_a_run, first_value, load, rows, succeed
+from released import (
+    PROGRAM,
+    check,
+    edited,
+    enter_copy,
+    export_without_a_run,
+    figure_points,
+    first_value,
+    load,
+    succeed,
+)
 
 
 @pytest.fixture(autouse=True)
@@ -39,7 +49,7 @@ def test_a_study_keeps_its_numbers(monkeypatch):
     assert round(first_value(cells, "my net", "loss", "0"), 3) == 1.107
     assert "wide net" in succeed("compare reports/quick/study wide")
 
-    points = rows("reports/quick/study/figures/runs-loss.csv")
+    points = figure_points("reports/quick/study/figures/runs-loss.csv")
     with edited("../train.py", "import sys", "import sys  # A comment."):
         succeed("check study --fix")
         assert check() == ""
@@ -47,7 +57,7 @@ def test_a_study_keeps_its_numbers(monkeypatch):
     claims = load(Path("reports/quick/study/claims.json"))["claims"]
     results = [(claim["verdict"] == "reproduced", round(claim["parts"][0]["value"], 4)) for claim in claims]
     assert results == [(True, -0.1931), (False, 0.2069)]
-    assert len(points) == 18 and rows("reports/quick/study/figures/runs-loss.csv") == points
+    assert len(points) == 18 and figure_points("reports/quick/study/figures/runs-loss.csv") == points
 
 
 def test_the_entry_of_an_ignored_file_is_removed(monkeypatch):

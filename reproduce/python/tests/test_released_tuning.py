@@ -5,7 +5,7 @@ import subprocess
 from pathlib import Path
 
 import pytest
-from released import check, edited, enter_copy, export_without_a_run, first_value, load, rows, succeed
+from released import check, edited, enter_copy, export_without_a_run, figure_points, first_value, load, rows, succeed
 
 FIRST_PILOT = 2**31
 
@@ -44,10 +44,10 @@ def test_a_tuned_variant_opens_without_a_run(monkeypatch):
 
 def test_pilots_choose_the_same_values_again(monkeypatch):
     monkeypatch.chdir("tuned")
-    points = rows("reports/quick/tuned/figures/descent-loss.csv")
+    points = figure_points("reports/quick/tuned/figures/descent-loss.csv")
     succeed("run")
     assert result("reports/quick/tuned") == ("reproduced", 0.04522)
-    assert len(points) == 4 and rows("reports/quick/tuned/figures/descent-loss.csv") == points
+    assert len(points) == 4 and figure_points("reports/quick/tuned/figures/descent-loss.csv") == points
 
     succeed("run --set noise=0.05 --store ../empty --name again")
     assert result("scratch/quick/variant-again/tuned") == ("inconclusive", 0.3001)
@@ -62,10 +62,10 @@ def test_the_step_line_keeps_its_digest_and_its_meaning(monkeypatch, name, key):
             check(1)
 
     figure = f"reports/quick/{name}/figures/runs-loss.csv"
-    points = rows(figure)
+    points = figure_points(figure)
     succeed("run")
     assert result(f"reports/quick/{name}") == ("reproduced", -0.198)
-    assert len(points) == 8 and rows(figure) == points
+    assert len(points) == 8 and figure_points(figure) == points
 
 
 def test_a_study_with_a_step_line_gives_its_stored_numbers_again(monkeypatch):

@@ -49,6 +49,7 @@ pub(crate) fn comparable(stored: &Report, fresh: &Report) -> [Report; 2] {
         let mut report = report.clone();
         keep_shared_measurements(&mut report.measurements, &other.measurements);
         keep_shared_summaries(&mut report, other);
+        keep_shared_x_bands(&mut report, other);
         report
     });
     omit_new_ranges(&mut fresh, &stored);
@@ -154,6 +155,18 @@ pub(crate) fn keep_shared_summaries(report: &mut Report, other: &Report) {
             .retain(|row| !row.metric.starts_with("study:") || metrics.contains(&row.metric));
         !stem.ends_with(CANDIDATES) || other.tables.contains_key(stem)
     });
+}
+
+/// Removes the horizontal bands of the figures that have none in `other`, since version 0.14 did not store them.
+pub(crate) fn keep_shared_x_bands(report: &mut Report, other: &Report) {
+    for (stem, rows) in &mut report.figures {
+        let mut others = other.figures.get(stem).into_iter().flatten();
+        if others.all(|row| row.x_band.is_none()) {
+            for row in rows {
+                row.x_band = None;
+            }
+        }
+    }
 }
 
 /// Removes the ranges of the metrics for which a stored table has none, such as the means before version 0.6.

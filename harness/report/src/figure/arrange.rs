@@ -175,8 +175,8 @@ fn group_into_panels(
     rows: &[FigureRow],
     series: &[&str],
 ) -> Vec<Panel> {
-    // The points of each panel by overlay and series.
-    let mut points: BTreeMap<&str, BTreeMap<_, Vec<(f64, Summary)>>> = BTreeMap::new();
+    // The curves of each panel by overlay and series.
+    let mut points: BTreeMap<&str, BTreeMap<_, Curve>> = BTreeMap::new();
     for row in rows {
         let overlay = match row.kind {
             FigureKind::Measured => None,
@@ -187,16 +187,15 @@ fn group_into_panels(
         };
         let index = series.iter().position(|text| *text == row.series);
         let panel = points.entry(&row.panel).or_default();
-        let curve = panel.entry((overlay, index)).or_default();
-        curve.push((row.x, row.y));
+        panel.entry((overlay, index)).or_default().push(row);
     }
 
     let mut panels = Vec::new();
     for (text, curves) in points {
-        let curves = curves.into_iter().map(|((overlay, series), points)| Curve {
+        let curves = curves.into_iter().map(|((overlay, series), curve)| Curve {
             series,
             overlay,
-            points,
+            ..curve
         });
         panels.push(panel(manifest, figure, text, curves.collect()));
     }
@@ -361,5 +360,6 @@ fn reference(line: &ReferenceLine, number: usize, panel: &Panel, log: bool) -> C
         series: None,
         overlay: Some(number),
         points: points.collect(),
+        ..Curve::default()
     }
 }

@@ -136,6 +136,7 @@ fn level(panel: &Panel, height: f64, y_log: bool) -> Option<Curve> {
             .into_iter()
             .map(|x| (x, Summary::of_one(height)))
             .collect(),
+        ..Curve::default()
     })
 }
 
@@ -175,5 +176,6 @@ fn slope_line(curve: &Curve, fit: SlopeFit, slope: f64) -> Option<Curve> {
         series: curve.series,
         overlay: None,
         points: line.collect(),
+        ..Curve::default()
     })
 }

@@ -11,6 +11,8 @@ use harness_formats::summaries::Summary;
 
 /// The approximate number of markers per curve.
 const MARKERS: usize = 7;
+/// Half the height of the stroke at each end of a horizontal bar.
+const CAP: f64 = 4.0;
 
 /// Draws a plot. A positive `distance` thins the curves to their extremes within that many pixels.
 pub(crate) fn scene(plot: &Plot, layout: &Layout, distance: f64) -> Scene {
@@ -181,8 +183,33 @@ fn draw_points(scene: &mut Scene, points: &[Point], style: usize) {
     let spread = points.iter().filter(|point| point.low - point.high > 0.3);
     let bars = spread.map(|point| line([(point.x, point.low), (point.x, point.high)]));
     scene.path(format!("line {}", colour(style)), bars.collect());
-    let markers = points.iter().map(|point| marker(style, point.x, point.y));
+    draw_markers(scene, points.iter(), style);
+}
+
+/// Draws a marker at each point, with a horizontal bar where the replicates differ in their cost.
+fn draw_markers<'a>(
+    scene: &mut Scene,
+    points: impl Iterator<Item = &'a Point> + Clone,
+    style: usize,
+) {
+    let bars = points.clone().map(horizontal_bar).collect();
+    scene.styled_path(format!("bar {}", colour(style)), "stroke-width:1.2", bars);
+    let markers = points.map(|point| marker(style, point.x, point.y));
     scene.path(format!("mark {}", colour(style)), markers.collect());
+}
+
+/// Returns the path data of a point's horizontal bar. An end that the panel cuts off has no cap.
+fn horizontal_bar(point: &Point) -> String {
+    let Some(ends @ [left, right]) = point.bar else {
+        return String::new();
+    };
+    if right.x - left.x < 1.0 {
+        return String::new();
+    }
+    let y = point.y;
+    let caps = ends.into_iter().filter(|end| end.is_inside);
+    let caps = caps.map(|end| line([(end.x, y - CAP), (end.x, y + CAP)]));
+    caps.chain([line([(left.x, y), (right.x, y)])]).collect()
 }
 
 /// Draws a curve's median and its markers.
@@ -202,9 +229,7 @@ fn draw_median(scene: &mut Scene, pieces: &[Vec<Point>], style: usize, stroke: &
     let every = points.len().div_ceil(MARKERS).max(1);
     // Offset the markers of each series, so that coinciding curves stay visible.
     let first = if every > 1 { style % every } else { 0 };
-    let shown = points.iter().skip(first).step_by(every);
-    let markers = shown.map(|point| marker(style, point.x, point.y)).collect();
-    scene.path(format!("mark {}", colour(style)), markers);
+    draw_markers(scene, points.into_iter().skip(first).step_by(every), style);
 }
 
 /// Returns the crosses that show where a curve diverges. Those of diverged settings are stacked from the top of the
@@ -252,16 +277,34 @@ struct Point {
     y: f64,
     low: f64,
     high: f64,
+    /// The ends of its horizontal bar.
+    bar: Option<[BarEnd; 2]>,
+}
+
+/// One end of a horizontal bar.
+#[derive(Clone, Copy, Debug)]
+struct BarEnd {
+    /// Its position in pixels, clamped to the panel.
+    x: f64,
+    is_inside: bool,
 }
 
 impl Point {
     /// Converts a value to pixels; `None` if the panel cannot show it.
-    fn new(x: f64, y: &Summary, frame: &PanelFrame) -> Option<Self> {
+    fn new(x: f64, y: &Summary, x_band: Option<[f64; 2]>, frame: &PanelFrame) -> Option<Self> {
+        let end = |value: f64| BarEnd {
+            x: frame.x.clamped_pixel(value),
+            is_inside: frame
+                .x
+                .pixel_of(value)
+                .is_some_and(|x| frame.x.contains_pixel(x)),
+        };
         let point = Self {
             x: frame.x.pixel_of(x)?,
             y: frame.y.pixel_of(y.median)?,
             low: frame.y.clamped_pixel(y.low),
             high: frame.y.clamped_pixel(y.high),
+            bar: x_band.map(|band| band.map(end)),
         };
         (frame.x.contains_pixel(point.x) && frame.y.contains_pixel(point.y)).then_some(point)
     }
@@ -273,7 +316,7 @@ fn pieces(curve: &Curve, frame: &PanelFrame, distance: f64) -> Vec<Vec<Point>> {
     let points: Vec<Option<Point>> = curve
         .points
         .iter()
-        .map(|(x, y)| Point::new(*x, y, frame))
+        .map(|(x, y)| Point::new(*x, y, curve.x_band(*x), frame))
         .collect();
     points
         .split(Option::is_none)

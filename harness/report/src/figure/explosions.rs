@@ -82,6 +82,7 @@ mod tests {
                 .zip(*values)
                 .map(|(x, y)| (f64::from(x), Summary::of_one(*y)))
                 .collect(),
+            ..Curve::default()
         };
         let panel = Panel {
             curves: curves.iter().map(curve).collect(),

@@ -42,6 +42,7 @@ pub fn history_chart(
             series: Some(look),
             overlay: None,
             points: points.collect(),
+            ..Curve::default()
         });
     }
 

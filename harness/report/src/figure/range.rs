@@ -28,7 +28,8 @@ pub(crate) fn vertical(plot: &Plot) -> Ranges {
     arrange(plot, vertical_extent, plot.y_limits, plot.y_log, 0.04)
 }
 
-/// Returns the range of the points that are drawn, or marked as diverged.
+/// Returns the range of the points that are drawn, or marked as diverged, and of their horizontal bands. On a linear
+/// axis, the bands extend it by at most its length, so that one slow run cannot squeeze the curves together.
 fn horizontal_extent(plot: &Plot, panel: &Panel) -> Option<Range> {
     let drawn = panel
         .curves
@@ -39,10 +40,27 @@ fn horizontal_extent(plot: &Plot, panel: &Panel) -> Option<Range> {
     let diverged = panel
         .measured()
         .flat_map(|curve| plot.diverged_settings(curve));
-    extent(
+    let (low, high) = extent(
         drawn
             .chain(diverged)
             .filter_map(|x| coordinate(x, plot.x_log)),
+    )?;
+
+    let is_limited = !plot.x_log && low < high;
+    let reach = if is_limited {
+        high - low
+    } else {
+        f64::INFINITY
+    };
+    let bands = panel.measured().flat_map(|curve| {
+        let points = curve.points.iter();
+        let drawn = points.filter(move |(x, y)| y_coordinate(plot, *x, y.median).is_some());
+        drawn.filter_map(move |(x, _)| curve.x_band(*x)).flatten()
+    });
+    let ends = bands.filter_map(|end| coordinate(end, plot.x_log));
+    extent(
+        ends.map(|end| end.clamp(low - reach, high + reach))
+            .chain([low, high]),
     )
 }
 

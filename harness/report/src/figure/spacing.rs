@@ -9,6 +9,8 @@ use crate::number::significant;
 const MIN_GAP: f64 = 0.02;
 /// Even spacing must widen the smallest gap by this factor, so that a fine regular grid keeps its scale.
 const MIN_GAIN: f64 = 3.0;
+/// The end of the label of an evenly spaced axis.
+pub(super) const NOT_TO_SCALE: &str = " (not to scale)";
 
 /// Returns whether some of these increasing values overlap on a linear axis, and even spacing would help.
 fn are_crowded(values: &[f64]) -> bool {
@@ -39,6 +41,6 @@ impl Plot {
 
         self.x_names = values.iter().map(|value| significant(*value, 6)).collect();
         self.x_limits = None;
-        self.x_label.push_str(" (not to scale)");
+        self.x_label.push_str(NOT_TO_SCALE);
     }
 }

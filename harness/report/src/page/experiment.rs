@@ -210,12 +210,8 @@ fn explain_lines(
     figure: &Figure,
     rows: &[FigureRow],
 ) -> String {
-    let measured: Vec<&Summary> = rows
-        .iter()
-        .filter(|row| row.kind == FigureKind::Measured)
-        .map(|row| &row.y)
-        .collect();
-    let runs = measured.iter().map(|y| y.n).max().unwrap_or(0);
+    let measured = || rows.iter().filter(|row| row.kind == FigureKind::Measured);
+    let runs = measured().map(|row| row.y.n).max().unwrap_or(0);
     if runs < 2 {
         return "The figure shows one run per setting.".to_owned();
     }
@@ -238,14 +234,23 @@ fn explain_lines(
         "{start} of {runs} runs{}",
         describe_pooling(results, experiment, figure)
     );
-    if measured.iter().all(|y| y.low.to_bits() == y.high.to_bits()) {
-        return format!("{line}.");
-    }
-
     let replicates = replicates(experiment, results.size, results.report.cells.iter());
-    match Band::for_replicates(replicates) {
-        Band::Range => format!("{line}{range}."),
-        Band::Deciles => format!("{line}{deciles}."),
+    let band = Band::for_replicates(replicates);
+    let bands = match band {
+        _ if measured().all(|row| row.y.band().is_none()) => "",
+        Band::Range => range,
+        Band::Deciles => deciles,
+    };
+    format!("{line}{bands}.{}", explain_bars(rows, band))
+}
+
+/// Says what the horizontal bars of a figure stand for, after a space; empty if it has none.
+pub(crate) fn explain_bars(rows: &[FigureRow], band: Band) -> &'static str {
+    let has_bar = |row: &FigureRow| row.kind == FigureKind::Measured && row.x_band.is_some();
+    match band {
+        _ if !rows.iter().any(has_bar) => "",
+        Band::Range => " Horizontal positions are medians too, and bars show their range.",
+        Band::Deciles => " Horizontal positions are medians too, and bars cover the middle 80 %.",
     }
 }
 

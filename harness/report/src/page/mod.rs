@@ -31,7 +31,7 @@ use minijinja::{Value, context};
 
 pub(crate) use self::claim::claim_view;
 pub use self::claim::seen;
-pub(crate) use self::experiment::table_cells;
+pub(crate) use self::experiment::{explain_bars, table_cells};
 pub(crate) use self::exponents::typeset;
 pub use self::failures::deciding_test;
 pub use self::numbers::{Chart, Numbers, numbers};
@@ -232,10 +232,22 @@ impl Renderer<'_> {
         self.add(path, text);
     }
 
-    /// Adds a plot as an SVG file of this width in pixels.
+    /// Adds a plot as an SVG file of this width in pixels. The report's CSV file of the same name gets its label.
     pub fn add_plot(&mut self, path: &str, plot: &Plot, width: f64) -> Result<(), ReportError> {
         self.add(path, figure::svg(plot, width)?);
+        let name = path.strip_prefix("figures/");
+        if let Some(stem) = name.and_then(|name| name.strip_suffix(".svg")) {
+            self.label_points(stem, plot);
+        }
         Ok(())
+    }
+
+    /// Adds the label of a plot's horizontal axis to the CSV file of the report's figure `stem`, if there is one.
+    pub fn label_points(&mut self, stem: &str, plot: &Plot) {
+        if let Some(rows) = self.results.report.figures.get(stem) {
+            let path = format!("figures/{stem}.csv");
+            self.files.insert(path, plot.csv(rows));
+        }
     }
 
     /// Adds a drawing as an SVG file.

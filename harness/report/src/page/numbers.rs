@@ -10,9 +10,9 @@ use super::{named_figure, plots, text};
 use crate::figure::{self, Curve, Panel, Plot, Series, Styles, WIDE, values, worst_parts};
 use crate::kind::ReportKind;
 use crate::results::{Results, file_stem};
+use harness_formats::claims;
 use harness_formats::error::ReportError;
 use harness_formats::summaries::{FigureRow, Summary};
-use harness_formats::{claims, summaries};
 
 /// A figure that the manifest does not declare.
 #[derive(Clone, Debug)]
@@ -60,14 +60,14 @@ pub fn numbers(
     let wide = |plot: &Plot| figure::svg(plot, WIDE);
 
     let plots = plots(results, kind, Styles::default());
-    let csv = |stem: &String| summaries::write_figure(&report.figures[stem]);
+    let csv = |stem: &String| plots[stem].csv(&report.figures[stem]);
     for (stem, plot) in &plots {
         let numbers = Numbers::new(plot, csv(stem), wide(plot)?)?;
         all.insert(format!("figures/{stem}"), numbers);
     }
 
     for chart in kind.charts(results) {
-        let csv = summaries::write_figure(&chart.rows);
+        let csv = chart.plot.csv(&chart.rows);
         let numbers = Numbers::new(&chart.plot, csv, wide(&chart.plot)?)?;
         all.insert(format!("figures/{}", chart.stem), numbers);
     }
@@ -153,6 +153,7 @@ fn part_curves(part: &Part, kinds: &[&RowKind], rows: &[Measurement]) -> Vec<Cur
             series: Some(index),
             overlay: None,
             points: points.collect(),
+            ..Curve::default()
         });
     }
 
@@ -169,6 +170,7 @@ fn part_curves(part: &Part, kinds: &[&RowKind], rows: &[Measurement]) -> Vec<Cur
             series: None,
             overlay: Some(0),
             points: [0.5, right].map(|x| (x, Summary::of_one(limit))).to_vec(),
+            ..Curve::default()
         });
     }
     curves

@@ -25,6 +25,7 @@ fn row(panel: &str, series: usize, x: f64, y: [f64; 3]) -> FigureRow {
         kind: FigureKind::Measured,
         metric: "loss".into(),
         x,
+        x_band: None,
         y: Summary {
             n: 10,
             median: y[1],

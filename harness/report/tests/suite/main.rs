@@ -5,6 +5,7 @@ mod annotations;
 mod claims_json;
 mod collected;
 mod committed;
+mod costs;
 mod damage;
 mod export;
 mod figures;

@@ -107,13 +107,15 @@ fn cell() -> impl Strategy<Value = CellRow> {
 fn figure_row() -> impl Strategy<Value = FigureRow> {
     let kind = prop_oneof![Just(FigureKind::Measured), Just(FigureKind::Overlay)];
     let panel = value().prop_map(|value| encode_value(&value));
-    (panel, word(), kind, word(), number(), summary()).prop_map(
-        |(panel, series, kind, metric, x, y)| FigureRow {
+    let x_band = prop::option::of(summary()).prop_map(|x| x?.band());
+    (panel, word(), kind, word(), number(), x_band, summary()).prop_map(
+        |(panel, series, kind, metric, x, x_band, y)| FigureRow {
             panel,
             series,
             kind,
             metric,
             x,
+            x_band,
             y,
         },
     )

@@ -168,6 +168,7 @@ fn bootstrap(study: &Study, grid: &Grid, chosen: &Chosen<'_>, report: &mut Repor
                 kind: FigureKind::Measured,
                 metric: metric.name.clone(),
                 x: sign * threshold,
+                x_band: None,
                 y: Summary {
                     n,
                     median,

@@ -62,7 +62,10 @@ impl ReportKind for StudyReport {
                 Content::Sketch(sketch) => {
                     renderer.add_scene(&path, &sketch.scene(&exhibit.caption))?;
                 }
-                Content::Plot(plot) => renderer.add_plot(&path, plot, plot.width())?,
+                Content::Plot(plot) => {
+                    renderer.add_plot(&path, plot, plot.width())?;
+                    renderer.label_points(aggregate::PROFILES, plot);
+                }
             }
         }
 

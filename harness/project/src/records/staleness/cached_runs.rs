@@ -25,7 +25,9 @@ use crate::optional::study::script::{
 };
 use crate::publish::committed::{committed_folder, reported_work};
 use crate::publish::inputs::{Inputs, tables_folder};
-use crate::publish::same_results::{keep_shared_measurements, keep_shared_summaries};
+use crate::publish::same_results::{
+    keep_shared_measurements, keep_shared_summaries, keep_shared_x_bands,
+};
 use crate::records::evidence::smoke::has_result;
 use crate::records::privacy::redaction::remove_texts;
 use crate::run::execution::{read, with_saved_runs};
@@ -155,6 +157,7 @@ impl OwnReport<'_> {
 
     /// Like [`other_numbers`], but if the estimates are the same, ignores wording and new kinds of audit rows.
     fn other_results(self, mut fresh: Report) -> Option<Change> {
+        keep_shared_x_bands(&mut fresh, self.report);
         let change = other_numbers(&fresh, self.report)?;
         let estimates = |report: &Report| -> Vec<String> {
             let findings = claims::judge_at(&self.paper.manifest, self.size, &report.measurements);

@@ -13,6 +13,7 @@ use harness_formats::summaries::Summary;
 const COLOURS: usize = 8;
 const MARKS: [&str; 7] = ["*", "square*", "triangle*", "diamond*", "x", "o", "+"];
 const DASHES: [&str; 3] = ["dashed", "dotted", "dashdotted"];
+const MARKS_PER_CURVE: usize = 8;
 const PANELS_PER_FLOAT: usize = 6;
 /// Curves are thinned to about this many points per float, which keeps TeX within its memory.
 const POINTS_PER_FLOAT: usize = 6_000;
@@ -117,24 +118,43 @@ fn picture(plot: &Plot, panel: &Panel, x: Axis, y: Axis, max_points: usize) -> S
             let _ = writeln!(bands, "\\addplot[{style}] {outline} -- cycle;");
         }
 
+        let repeat = if plot.is_unconnected(curve.series) {
+            1
+        } else {
+            visible.len().div_ceil(MARKS_PER_CURVE)
+        };
+        if curve.overlay.is_none() {
+            let drawn = thinned(&curve.points, max_points).filter(|(position, value)| {
+                x.point(*position).and(y.point(value.median)).is_some()
+            });
+            let bars = drawn.step_by(repeat).filter_map(|(position, value)| {
+                let ends = curve.x_band(*position)?.map(|end| x.edge(end));
+                Some(horizontal_bar(plot, curve, &ends, &y.point(value.median)?))
+            });
+            bands.extend(bars);
+        }
+
         let medians = points
             .iter()
             .map(|(x, value)| (x, y.point(value.median).unwrap_or_else(|| "nan".to_owned())));
 
         let _ = writeln!(
             lines,
-            "\\addplot[{}, mark repeat={}] {};",
+            "\\addplot[{}, mark repeat={repeat}] {};",
             style(plot, curve.series, curve.overlay),
-            if plot.is_unconnected(curve.series) {
-                1
-            } else {
-                visible.len().div_ceil(8)
-            },
             coordinates(medians)
         );
     }
 
     begin_picture(plot, panel, x, y) + &bands + &lines + "\\end{axis}\n\\end{tikzpicture}"
+}
+
+/// Returns the bar of one point whose replicates differ in their cost.
+fn horizontal_bar(plot: &Plot, curve: &Curve, [left, right]: &[String; 2], y: &str) -> String {
+    format!(
+        "\\addplot[thin, {}, mark=|, mark size=1.5pt] coordinates {{({left},{y}) ({right},{y})}};\n",
+        colour(plot, curve.series)
+    )
 }
 
 /// Returns evenly spaced points, the first and the last among them.
@@ -231,6 +251,7 @@ mod tests {
             series: Some(0),
             overlay: None,
             points: points.map(|(x, y)| (x, Summary::of_one(y))).to_vec(),
+            ..Curve::default()
         };
         let series = Series {
             name: "a".to_owned(),

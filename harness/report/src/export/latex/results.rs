@@ -7,7 +7,7 @@ use super::text::with_formulas;
 use super::{Column, Document, LinePlot, Table};
 use crate::figure::{Plot, Styles};
 use crate::kind::{PaperReport, ReportKind};
-use crate::page::{fill_in_caption, plots, table_cells, text, verdict_word};
+use crate::page::{explain_bars, fill_in_caption, plots, table_cells, text, verdict_word};
 use crate::results::{Results, file_stem};
 use harness_formats::summaries::{Band, TableRows};
 
@@ -67,7 +67,10 @@ impl Document {
             for figure in &experiment.figures {
                 let stem = file_stem(&experiment.name, &figure.id);
                 if let Some(plot) = plots.remove(&stem) {
-                    self.plot(&stem, &line_plot(results, figure, plot, replicates, note));
+                    let rows = &results.report.figures[&stem];
+                    let bars = explain_bars(rows, Band::for_replicates(replicates));
+                    let note = format!("{bars}{note}");
+                    self.plot(&stem, &line_plot(results, figure, plot, replicates, &note));
                 }
             }
 

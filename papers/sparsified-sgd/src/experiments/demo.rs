@@ -14,7 +14,7 @@ use crate::method::plain;
 
 /// The function `g(p, v)`, which returns a mini-batch gradient of node p.
 type Gradient<'a> = &'a mut dyn FnMut(usize, &Col<f64>) -> Col<f64>;
-/// A closure that updates the parameters once, and returns the number of bits that one node sent.
+/// A closure that updates the parameters once, and returns the mean number of bits that a node sent.
 /// It owns the method's state.
 type Step<'a> = Box<dyn FnMut(&mut Col<f64>, Gradient<'_>) -> usize + 'a>;
 /// A method takes the settings and a random stream of its own, and returns its step.
@@ -22,6 +22,7 @@ type Method = fn(&Demo, ChaCha8Rng) -> Step<'_>;
 
 const METHODS: &[(&str, Method)] = &[
     ("top-k", top_k),
+    ("top-k-signs", top_k_signs),
     // The baseline.
     ("dense", dense),
 ];
@@ -38,7 +39,18 @@ const BITS_PER_INDEX: usize = PARAMETERS.next_power_of_two().ilog2() as usize;
 
 /// Sends the k entries of largest absolute value.
 fn top_k(demo: &Demo, _rng: ChaCha8Rng) -> Step<'_> {
-    sparse_sgd(demo, plain::keep_top_k)
+    sparse_sgd(demo, |a, k| {
+        let bits = k * (BITS_PER_VALUE + BITS_PER_INDEX);
+        (plain::keep_top_k(a, k), bits)
+    })
+}
+
+/// Sends only the signs of those entries, and their mean magnitude.
+fn top_k_signs(demo: &Demo, _rng: ChaCha8Rng) -> Step<'_> {
+    sparse_sgd(demo, |a, k| {
+        let bits = k * (1 + BITS_PER_INDEX) + BITS_PER_VALUE;
+        (plain::top_k_signs(a, k), bits)
+    })
 }
 
 /// Sends the whole gradient.
@@ -54,19 +66,26 @@ fn dense(demo: &Demo, _rng: ChaCha8Rng) -> Step<'_> {
     })
 }
 
-/// Returns the paper's step for a compressor: `compress(a, k)` keeps k entries of a.
+/// Returns the paper's step for a compressor. `compress(a, k)` returns the compressed vector,
+/// and the number of bits that it takes to send. The density determines k.
 fn sparse_sgd<'a>(
     demo: &'a Demo,
-    mut compress: impl FnMut(&Col<f64>, usize) -> Col<f64> + 'a,
+    mut compress: impl FnMut(&Col<f64>, usize) -> (Col<f64>, usize) + 'a,
 ) -> Step<'a> {
     let k = ((*demo.density * PARAMETERS as f64).round() as usize).max(1);
     let mut residuals = vec![Col::zeros(PARAMETERS); demo.nodes.size()];
     Box::new(move |v, g| {
-        plain::step(v, &mut residuals, |a| compress(a, k), *demo.step_size, g);
+        let mut total_bits = 0;
+        let send = |a: &Col<f64>| {
+            let (message, bits) = compress(a, k);
+            total_bits += bits;
+            message
+        };
+        plain::step(v, &mut residuals, send, *demo.step_size, g);
         if !demo.error_feedback {
             residuals.fill(Col::zeros(PARAMETERS));
         }
-        k * (BITS_PER_VALUE + BITS_PER_INDEX)
+        total_bits.div_ceil(residuals.len())
     })
 }
 

@@ -39,6 +39,13 @@ fn error_feedback_lowers_the_loss_for_the_same_bits() {
 }
 
 #[test]
+fn a_compressor_of_signs_is_charged_its_own_bits() {
+    let bits = 1e6 * last("megabits", &[("method", "top-k-signs"), ("steps", "20")]);
+    // Each step sends 7 signs with their indices, and one magnitude.
+    harness_testkit::near(&[bits], &[20.0 * (7.0 * 11.0 + 32.0)], 1e-6);
+}
+
+#[test]
 fn the_default_step_size_beats_a_much_smaller_and_a_much_larger_one() {
     for method in ["top-k", "dense"] {
         let axes = [("method", method), ("steps", "500")];

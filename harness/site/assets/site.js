@@ -150,12 +150,24 @@ function range(values, log) {
   return log ? [low / free, high * free] : [low - free, high + free];
 }
 
+const LINE_HEIGHT = 18;
+const ruler = Object.assign(document.createElement("canvas").getContext("2d"), { font: "14px Helvetica,Arial,sans-serif" });
+const textWidth = text => ruler.measureText(text).width;
+
+/** Breaks a text between its words into lines that fit a width. */
+function wrapped(text, width) {
+  const lines = [];
+  for (const word of text.split(" ")) {
+    if (lines.length > 0 && textWidth(`${lines.at(-1)} ${word}`) <= width) lines.push(`${lines.pop()} ${word}`);
+    else lines.push(word);
+  }
+  return lines;
+}
+
 let drawings = 0;
 
 /** Draws the selected series. Returns the SVG text, and the position and label of each point. */
 function draw(layers, chosen, width) {
-  const height = Math.min(420, Math.max(280, width * 0.6));
-  const [left, right, top, bottom] = [68, width - (layers[0].plot.x_names ? 24 : 12), 26, height - 46];
   const { is_scattered: scattered, x_label, y_label, x_names } = layers[0].plot;
   const xText = value => x_names ? x_names[value] : short(value);
   const curves = layers.flatMap(({ plot, size }, layer) => {
@@ -173,6 +185,16 @@ function draw(layers, chosen, width) {
   const counted = curves.filter(curve => curve.overlay === null || scattered);
   const xs = range(counted.flatMap(curve => curve.points.map(([x]) => x)), chosen.xLog);
   const ys = range(counted.flatMap(curve => curve.points.map(([, y]) => y)), chosen.yLog);
+  // The margins grow with the measured labels, and a centred text moves inwards, so the edge cuts none of them off.
+  const [yLines, xLines] = [y_label, x_label].map(label => wrapped(label, width - 8));
+  const [above, below] = [8 + LINE_HEIGHT * yLines.length, 28 + LINE_HEIGHT * xLines.length];
+  const height = Math.min(348, Math.max(208, width * 0.6 - 72)) + above + below;
+  const left = 10 + Math.max(40, ...ticks(ys, chosen.yLog).map(value => textWidth(short(value))));
+  const [right, top, bottom] = [width - (x_names ? 24 : 12), above, height - below];
+  const centred = (text, middle, baseline) => {
+    const half = textWidth(text) / 2 + 1;
+    return `<text x="${Math.max(half, Math.min(width - half, middle)).toFixed(1)}" y="${baseline}" text-anchor="middle">${escaped(text)}</text>`;
+  };
   const scale = ([low, high], log, from, to) => {
     const at = log ? Math.log : value => value;
     return value => from + (to - from) * (at(value) - at(low)) / (at(high) - at(low));
@@ -186,12 +208,13 @@ function draw(layers, chosen, width) {
   const stride = Math.ceil(70 * x_names?.length / (right - left));
   const named = x_names?.map((_, index) => index).filter(index => (x_names.length - 1 - index) % stride === 0 && index >= xs[0]);
   for (const value of named ?? ticks(xs, chosen.xLog)) {
-    parts.push(`<path class="grid" d="M${x(value).toFixed(1)} ${top}V${bottom}"/><text x="${x(value).toFixed(1)}" y="${bottom + 18}" text-anchor="middle">${escaped(xText(value))}</text>`);
+    parts.push(`<path class="grid" d="M${x(value).toFixed(1)} ${top}V${bottom}"/>${centred(xText(value), x(value), bottom + 18)}`);
   }
   for (const value of ticks(ys, chosen.yLog)) {
     parts.push(`<path class="grid" d="M${left} ${y(value).toFixed(1)}H${right}"/><text x="${left - 6}" y="${(y(value) + 5).toFixed(1)}" text-anchor="end">${short(value)}</text>`);
   }
-  parts.push(`<text x="${left}" y="14">${escaped(y_label)}</text><text x="${(left + right) / 2}" y="${height - 6}" text-anchor="middle">${escaped(x_label)}</text>`);
+  parts.push(...yLines.map((line, index) => `<text x="4" y="${14 + LINE_HEIGHT * index}">${escaped(line)}</text>`));
+  parts.push(...xLines.map((line, index) => centred(line, (left + right) / 2, bottom + 40 + LINE_HEIGHT * index)));
   parts.push(`<clipPath id="chartFrame${++drawings}"><path d="M${left} ${top - 5}H${right + 5}V${bottom + 5}H${left}Z"/></clipPath><g clip-path="url(#chartFrame${drawings})">`);
   for (const curve of curves) {
     const line = curve.points.map(([x, y]) => coordinates(x, y)).join("L");

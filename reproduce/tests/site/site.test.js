@@ -170,6 +170,22 @@ test("a claim's numbers: methods, scales, values, the other size, a file", async
   assert.match(readFileSync(join(SITE, dirname(CLAIM), csv), "utf8"), /^claim,.*\nC1,/);
 });
 
+test("no label runs past the edge of a chart on a phone", async () => {
+  for (const path of [PAPER, EXPERIMENT]) {
+    const page = await open(path, { viewport: PHONE });
+    const views = await page.locator("details.numbers").all();
+    assert.ok(views.length > 0, `${path} has charts`);
+    for (const view of views) {
+      await view.locator("summary").click();
+      const cutOff = await view.locator("svg.chart").evaluate(chart => [...chart.querySelectorAll("text")]
+        .filter(text => text.getBBox().x < 0 || text.getBBox().x + text.getBBox().width > chart.width.baseVal.value)
+        .map(text => text.textContent));
+      assert.deepEqual(cutOff, [], path);
+    }
+    await page.close();
+  }
+});
+
 test("pages fit a phone and a desk, light and dark", async () => {
   for (const path of [FRONT, CLAIMS, PAPER, EVIDENCE, CLAIM, EXPERIMENT]) {
     for (const viewport of [PHONE, DESK]) {

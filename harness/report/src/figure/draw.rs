@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use super::layout::{Layout, LegendEntry, PanelFrame, SAMPLE_WIDTH};
 use super::plot::{Curve, Panel, Plot, Weight};
 use super::scale::Tick;
-use super::scene::{LINE_HEIGHT, Scene, Text, line, wrapped};
+use super::scene::{LINE_HEIGHT, STRETCH, Scene, Text, line, text_width, wrapped};
 use super::style::{colour, cross, marker, overlay_class};
 use harness_formats::summaries::Summary;
 
@@ -38,8 +38,9 @@ pub(crate) fn scene(plot: &Plot, layout: &Layout, distance: f64) -> Scene {
     for (panel, frame) in plot.panels.iter().zip(&layout.panels) {
         draw_axes(&mut scene, frame);
         draw_curves(&mut scene, plot, panel, frame, distance);
-        for (index, words) in panel.title.lines().rev().enumerate() {
+        for (index, words) in frame.title.iter().rev().enumerate() {
             let middle = frame.area.x + frame.area.width / 2.0;
+            let middle = centre_inside(middle, text_width(words), scene.width);
             let baseline = frame.area.y - 7.0 - LINE_HEIGHT * index as f64;
             let mut title = Text::new(middle, baseline, "middle", words);
             title.bold = true;
@@ -55,6 +56,12 @@ pub(crate) fn scene(plot: &Plot, layout: &Layout, distance: f64) -> Scene {
         note_thinning(&mut scene, plot, layout, distance);
     }
     scene
+}
+
+/// Moves the centre of a text of this estimated width just far enough that the figure's edge does not cut it off.
+fn centre_inside(centre: f64, text_width: f64, figure_width: f64) -> f64 {
+    let half = STRETCH * text_width / 2.0;
+    centre.min(figure_width - half).max(half)
 }
 
 /// Says below the figure how many points are drawn.
@@ -108,7 +115,8 @@ fn draw_axes(scene: &mut Scene, frame: &PanelFrame) {
         ]));
         if let Some(label) = &tick.label {
             grid.push_str(&line([(x, area.y), (x, area.bottom())]));
-            scene.text(label.text(x, area.bottom() + 21.0, "middle"));
+            let middle = centre_inside(x, tick.width(), scene.width);
+            scene.text(label.text(middle, area.bottom() + 21.0, "middle"));
         }
     }
 

@@ -41,6 +41,8 @@ pub(crate) struct Layout {
 #[derive(Clone, Debug)]
 pub(crate) struct PanelFrame {
     pub(crate) area: Rectangle,
+    /// The lines of its title.
+    pub(crate) title: Vec<String>,
     pub(crate) x: Scale,
     pub(crate) y: Scale,
     pub(crate) x_ticks: Vec<Tick>,
@@ -141,12 +143,12 @@ impl Layout {
             None => 16.0,
         };
         let columns = axes.fit_columns(width, right_margin);
-        let title_lines = plot.panels.iter().map(|panel| panel.title.lines().count());
-        let title_height = LINE_HEIGHT * title_lines.max().unwrap_or(0) as f64;
+        let titles = titles(plot, grid, &columns, width);
+        let title_height = LINE_HEIGHT * titles.iter().map(Vec::len).max().unwrap_or(0) as f64;
         let row_height = title_height + grid.height + TICK_LABEL_HEIGHT + 6.0;
 
         let mut panels = Vec::new();
-        for index in 0..grid.count {
+        for (index, title) in titles.into_iter().enumerate() {
             let (row, column) = (index / grid.columns, index % grid.columns);
             let area = Rectangle {
                 x: columns.left + column as f64 * (columns.width + columns.gap),
@@ -154,7 +156,7 @@ impl Layout {
                 width: columns.width,
                 height: grid.height,
             };
-            panels.push(axes.frame(index, area));
+            panels.push(axes.frame(index, area, title));
         }
 
         let end_labels = end_labels::place_labels(plot, &end_labels, grid, &panels, width);
@@ -182,6 +184,21 @@ struct Columns {
     /// The width of each column.
     width: f64,
     gap: f64,
+}
+
+/// Returns the lines of each panel's title, which are no wider than its column.
+fn titles(plot: &Plot, grid: PanelGrid, columns: &Columns, width: f64) -> Vec<Vec<String>> {
+    let available = match grid.columns {
+        1 => width - 2.0 * MARGIN,
+        _ => columns.width + columns.gap,
+    };
+    let title = |panel: &Panel| {
+        let lines = panel.title.lines();
+        lines
+            .flat_map(|line| wrapped(line, available / STRETCH))
+            .collect()
+    };
+    plot.panels.iter().map(title).collect()
 }
 
 /// The axes of a figure's panels, before those have positions.
@@ -247,11 +264,12 @@ impl PanelAxes<'_> {
         right_overhang + left_overhang + 8.0
     }
 
-    fn frame(&self, index: usize, area: Rectangle) -> PanelFrame {
+    fn frame(&self, index: usize, area: Rectangle, title: Vec<String>) -> PanelFrame {
         let x_pixels = (area.x, area.right());
         let y_pixels = (area.bottom(), area.y);
         PanelFrame {
             area,
+            title,
             x: self.x_scale(index, x_pixels),
             y: self.y_scale(index, y_pixels),
             x_ticks: self.x_ticks(index, x_pixels),

@@ -559,3 +559,17 @@ fn a_method_keeps_its_colour_where_it_has_options_or_another_name() {
         }
     }
 }
+
+#[test]
+fn long_panel_titles_stay_inside_their_columns() {
+    let mut manifest = paper();
+    let long = "measurements of flowers from three species";
+    manifest.names.insert("iris".into(), long.into());
+    manifest
+        .names
+        .insert("asym".into(), format!("other {long}"));
+    let rows = [falling(&["asym"], 2, 5), falling(&["iris"], 2, 6)];
+    let svg = drawn(&manifest, rows.concat());
+    assert_legible(&svg);
+    assert_eq!(svg.matches("species</text>").count(), 2, "{svg}");
+}

@@ -167,7 +167,7 @@ pub(super) fn with_half_widths(means: &[Option<Mean>], higher_is_better: bool) -
 }
 
 /// Formats all means with the same decimals, which the best one decides to within a digit. If that would need long
-/// numbers, each gets a power of ten instead. A mean that those decimals would hide keeps its own.
+/// numbers, each gets a power of ten instead. A mean that those decimals would hide keeps its own, unless it is near 0.
 ///
 /// `place` gives the decimal place that suits one mean, `numbers` its numbers, and `join` their final text.
 fn in_one_notation<const N: usize>(
@@ -189,7 +189,8 @@ fn in_one_notation<const N: usize>(
         let (place, power) = match shared {
             Some(shared) if shared <= place(mean) || mean.is_visible_at(shared) => (shared, None),
             Some(_) if mean.magnitude() >= MIN_PLAIN => (place(mean), None),
-            _ => (place(mean), Some(mean.magnitude())),
+            Some(shared) => (shared.min(0), None),
+            None => (place(mean), Some(mean.magnitude())),
         };
         match mean.half_width() {
             Some(_) => with_power(numbers(mean), place, power, true, &join),
@@ -326,7 +327,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_column_has_one_notation_unless_that_hides_a_mean() {
+    fn a_column_has_one_notation() {
         let column = |rows: [[f64; 3]; 2], higher_is_better| {
             with_limits(
                 &rows.map(|values| {
@@ -342,7 +343,7 @@ mod tests {
         let (large, small) = ([0.702, 0.69, 0.713], [2e-7, 0.0, 5e-7]);
         assert_eq!(
             column([large, small], true),
-            ["0.702 [0.690, 0.713]", "(2.00 [0.00, 5.00])×10⁻⁷"]
+            ["0.702 [0.690, 0.713]", "0.000 [0.000, 0.000]"]
         );
         assert_eq!(
             column([[52_000.0, 41_000.0, 63_000.0], [27.3, 24.1, 30.5]], true)[1],

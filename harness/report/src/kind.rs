@@ -36,7 +36,7 @@ pub trait ReportKind: Sync {
 
     /// Returns the tables and figures as LaTeX. `command` produced the results, and is empty if it is unknown.
     fn latex(&self, results: &Results<'_>, _command: &str) -> Document {
-        Document::of_paper(results)
+        Document::of_paper(results, &[])
     }
 
     /// Returns the files that accompany every export of the results of this command.

@@ -240,6 +240,16 @@ pub(crate) fn scientific(value: f64) -> String {
     }
 }
 
+/// Like [`scientific`], as in `−9.10×10⁻⁵`.
+pub(crate) fn with_power_of_ten(value: f64) -> String {
+    let text = scientific(value);
+    let parts = text.split_once('e');
+    match parts.map(|(mantissa, power)| (mantissa, power.parse())) {
+        Some((mantissa, Ok(power))) => format!("{mantissa}×10{}", superscript(power)),
+        _ => text,
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -257,6 +267,7 @@ mod tests {
         assert_eq!(significant(f64::NEG_INFINITY, 3), "−∞");
         assert_eq!(significant(0.0, 3), "0");
         assert_eq!(significant(300.0, 2), "300");
+        assert_eq!(with_power_of_ten(-9.1e-5), "−9.10×10⁻⁵");
     }
 
     #[test]

@@ -127,10 +127,11 @@ impl Sweep {
     }
 
     /// Returns the table that [`Self::collect`] has added to a report.
-    pub fn table(&self, report: &Report) -> Option<SweepTable> {
+    pub fn table(&self, manifest: &Manifest, report: &Report) -> Option<SweepTable> {
         let (metrics, tuned) = (self.metrics.clone(), self.tuned.clone());
         let mut table = SweepTable::new(&self.experiment, &[("", report)], metrics, tuned)?;
         table.mark_defaults(&self.own);
+        table.use_names(manifest);
         Some(table)
     }
 }

@@ -49,6 +49,12 @@ def test_the_tutorial(capsys):
         if line.endswith("--name densities"):
             link_tables(done.stdout, "runs/tables/quick/variant-densities/sparsified-sgd")
 
+    [export] = re.findall(r"(?m)^just reproduce (export .*)", TUTORIAL)
+    subprocess.run([PROGRAM, *export.split()], check=True)
+    [latex] = blocks(TUTORIAL, "latex")
+    for name in re.findall(r"\\input\{(.*?)\}", latex):
+        assert Path(export.split()[-1], f"{name}.tex").is_file(), name
+
     [code] = blocks(TUTORIAL, "python")
     exec(code, {})  # noqa: S102
     [table] = (block for block in blocks(TUTORIAL, "text") if block.startswith("│"))

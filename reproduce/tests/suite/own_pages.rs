@@ -245,9 +245,9 @@ fn compare_shows_both_answers_and_leaves_the_grid_to_verbose() {
         let listed = &document["comparisons"][0]["Answers"][index];
         assert_eq!(listed["answer"].as_str(), Some(answer.as_str()));
     }
-    assert!(!brief.contains("primal-dual"), "{brief}");
-    assert!(!markdown.contains("primal-dual"), "{markdown}");
-    assert!(verbose.contains("primal-dual"), "{verbose}");
+    assert!(!brief.contains("worst-error"), "{brief}");
+    assert!(!markdown.contains("worst-error"), "{markdown}");
+    assert!(verbose.contains("worst-error"), "{verbose}");
 
     // In a report of 0.13.0, only the page has the answer.
     let report = world.path().join("scratch/smoke/variant-first/mspd");
@@ -263,7 +263,7 @@ fn compare_shows_both_answers_and_leaves_the_grid_to_verbose() {
         printed.contains("first This report has no answer."),
         "{printed}"
     );
-    assert!(printed.contains("primal-dual"), "{printed}");
+    assert!(printed.contains("worst-error"), "{printed}");
 }
 
 #[test]

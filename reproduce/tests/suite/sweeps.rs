@@ -80,11 +80,11 @@ fn the_table_has_the_requested_order_the_median_and_its_interval() {
     assert_has_lines(
         &printed,
         &[
-            "level method error unfinished runs",
-            "3 old 18 [6, 30]",
-            "3 new 18 [6, 30]",
-            "* 1 old 6 [2, 10]",
-            "* 1 new 6 [2, 10]",
+            "noise floor method error unfinished runs",
+            "3 old 18.0 [6.0, 30.0]",
+            "3 new 18.0 [6.0, 30.0]",
+            "* 1 old 6.0 [2.0, 10.0]",
+            "* 1 new 6.0 [2.0, 10.0]",
             "9 old 49.5 [18.0, 81.0] 1 of 11 diverged",
             "9 new 49.5 [18.0, 81.0] 1 of 11 without a value",
         ],
@@ -149,7 +149,11 @@ fn compare_shows_the_estimates_of_both_runs() {
     run("high", &["--set", "level=3"]);
     assert_has_lines(
         &folder.succeed(&["compare", "low", "high"]),
-        &["run level error", "low 1 6 [2, 10]", "high 3 18 [6, 30]"],
+        &[
+            "run noise floor error",
+            "low 1 6 [2, 10]",
+            "high 3 18 [6, 30]",
+        ],
     );
 
     folder.write(
@@ -405,7 +409,7 @@ fn each_panel_compares_the_methods_however_many_settings_are_swept() {
         // Each method has a curve in every panel, and one in the legend.
         assert_eq!(colours.into_values().collect::<Vec<_>>(), [panels + 1; 2]);
         assert!(
-            texts.contains(&"top-k") && texts.contains(&"dense"),
+            texts.contains(&"top-k") && texts.contains(&"dense SGD"),
             "{texts:?}"
         );
     }

@@ -73,8 +73,8 @@ fn each_row_has_its_best_value_and_says_if_that_is_at_the_edge() {
     assert_says(
         &printed(&folder, 0, &line),
         &[
-            "shift method lr loss 1 old 1 10 1 new 4 1.000 [",
-            "] 4 old 4 10 4 new 8 (edge) 2.000 [",
+            "shift method lr loss 1 old 1 10.000 1 new 4 1.000 [",
+            "] 4 old 4 10.000 4 new 8 (edge) 2.000 [",
             "the `lr` that gave the lowest final `loss` in 7 separate runs",
             "C1 reproduced",
         ],
@@ -243,4 +243,89 @@ fn a_files_claim_takes_nothing_from_the_papers_unannounced() {
     let for_one_test = MANIFEST.replace("because =", "tests = \"gain\", because =");
     folder.write("paper.toml", &for_one_test);
     assert_says(&printed(&folder, 2, run), &["conflicts with mine.toml"]);
+}
+
+#[test]
+#[ignore = "needs Python"]
+fn the_terminal_and_the_exported_table_and_figure_agree() {
+    let folder = valleys();
+    folder.write(
+        "names.toml",
+        "names = { old = \"Classic\", lr = \"rate\" }\n",
+    );
+    let run = "halving/runs --set lr=1,4,8 --tune lr --tune-on loss --with names.toml --name mine";
+    let tuning = "that gave the lowest final loss in 7 separate runs";
+    let terminal = printed(&folder, 0, run).replace('`', "");
+    assert_says(
+        &terminal,
+        &[
+            "method rate loss Classic 1 (edge) 10.000 new 4 1.000 [0.953, 1.047]",
+            tuning,
+        ],
+    );
+
+    folder.succeed(&["export", "mine", "tex", "--format", "latex"]);
+    let export = files(&folder.path().join("tex"));
+    let [table, figure] = ["tables/runs-end.tex", "figures/runs-loss.tex"]
+        .map(|name| String::from_utf8_lossy(&export[name]).into_owned());
+    assert_says(
+        &table,
+        &[
+            "\\caption{Loss (the loss). Final values: median of 7 runs. Brackets hold a 95~\\% confidence interval.",
+            "method & rate & loss",
+            "Classic & 1 (edge) & 10.000",
+            "new & 4 & 1.000 [0.953, 1.047]",
+        ],
+    );
+    assert_says(
+        &figure,
+        &[
+            "~Classic",
+            "medians of 7 runs",
+            ": 4 for new; 1 (edge) for Classic.",
+        ],
+    );
+    for caption in [table, figure] {
+        assert_says(
+            &caption,
+            &[tuning, "edge of the grid", "Fixed: shift = 1, steps = 1."],
+        );
+    }
+}
+
+#[test]
+#[ignore = "needs Python"]
+fn the_export_of_a_paper_states_its_own_tuning() {
+    let folder = valleys();
+    let tuned = MANIFEST
+        .replace("lr = 1,", "lr = [1, 4, 8],")
+        .replace("record =", "tune = \"lr\"\ntune-on = \"loss\"\nrecord =");
+    folder.write("paper.toml", &tuned);
+    folder.succeed(&["run"]);
+    folder.succeed(&["export", "halving", "tex", "--format", "latex"]);
+    let table = fs::read_to_string(folder.path().join("tex/tables/runs-end.tex"));
+    assert_says(
+        &table.expect("a table"),
+        &[
+            "median of 7 runs. Brackets hold their range. Each row has the lr that gave",
+            "old & 1 (edge) & 10.000",
+            "new & 4 & 1.000 [0.953, 1.047]",
+        ],
+    );
+}
+
+#[test]
+#[ignore = "needs Python"]
+fn the_page_of_a_run_shows_the_figure_that_a_file_adds() {
+    let folder = valleys();
+    folder.write(
+        "more.toml",
+        "[[experiment]]\nname = \"runs\"\n\
+         figures = [{ id = \"pace\", title = \"Pace\", x = \"step\", y = \"pace\", series = \"method\" }]\n",
+    );
+    printed(&folder, 0, "halving --with more.toml --name mine");
+    let report = files(&folder.path().join("scratch/quick/variant-mine/halving"));
+    let page = String::from_utf8_lossy(&report["README.md"]);
+    assert_says(&page, &["figures/runs-loss.svg", "figures/runs-pace.svg"]);
+    assert!(report.contains_key("figures/runs-pace-wide.svg"));
 }

@@ -10,6 +10,7 @@ use chrono::{DateTime, Utc};
 use harness_core::manifest::split_files;
 use harness_core::tuning::is_pilot;
 use harness_core::{Cell, RunTable, Size};
+use harness_report::latex::Document;
 use harness_report::{Context, Files, Format, Origin, Results, RoCrate, export_as, write_export};
 use harness_scheduler::Work;
 
@@ -215,7 +216,7 @@ fn export_variant(
         ..Context::default()
     };
     let needs_claims = [Format::Latex, Format::Junit].contains(&request.format);
-    let results = match definition {
+    let mut results = match definition {
         Definition::Current => measure(paper, manifest, run.size, &table, &context),
         Definition::Lost(_) if needs_claims => {
             return usage_error(format!(
@@ -226,6 +227,17 @@ fn export_variant(
             Results::judge(manifest, run.size, report, &context)
         }
     };
+
+    let sweeps = variant::printed_sweeps(manifest, run);
+    if request.format == Format::Latex && !sweeps.is_empty() {
+        for sweep in &sweeps {
+            if let Some(spec) = manifest.experiment(&sweep.experiment) {
+                sweep.collect(manifest, spec, run.size, &table, &mut results.report);
+            }
+        }
+        let files = Document::of_paper(&results, &sweeps).files();
+        return write(&request.folder, &files, exported_cells(&table));
+    }
 
     let origin = Origin {
         command: variant::command(project, paper.slug, run),

@@ -186,7 +186,33 @@ fn omit_new_ranges(fresh: &mut Report, stored: &Report) {
 
 #[cfg(test)]
 mod tests {
-    use super::differs_only_in_numbers;
+    use harness_report::{FigureKind, FigureRow};
+
+    use super::*;
+
+    #[test]
+    fn horizontal_bands_count_only_if_both_figures_have_them() {
+        let report = |x_band| {
+            let row = FigureRow {
+                panel: String::new(),
+                series: String::new(),
+                kind: FigureKind::Measured,
+                metric: "loss".to_owned(),
+                x: 2.0,
+                x_band,
+                y: Summary::of_one(1.0),
+            };
+            Report {
+                figures: [("fit-cost".to_owned(), vec![row])].into(),
+                ..Report::default()
+            }
+        };
+        let fresh = report(Some([1.0, 3.0]));
+        for (stored, differences) in [(None, 0), (Some([1.0, 3.0]), 0), (Some([1.0, 4.0]), 1)] {
+            let tables = differing_tables(&comparable(&report(stored), &fresh));
+            assert_eq!(tables.len(), differences, "{stored:?}");
+        }
+    }
 
     #[test]
     fn another_rounding_is_no_difference() {

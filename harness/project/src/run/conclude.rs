@@ -156,7 +156,7 @@ impl FinishedRun<'_> {
                 .unwrap_or_default(),
             // The answer about a user's table replaces the sweep's tables.
             tables: if written.answer.is_empty() {
-                sweep_tables(destination, slug, &written.report)
+                sweep_tables(destination, &selected, &written.report)
             } else {
                 Vec::new()
             },
@@ -258,13 +258,16 @@ fn would_repeat_itself(paper: &PaperRun) -> bool {
 }
 
 /// Returns the table of each experiment that was swept or named.
-fn sweep_tables(destination: &Destination<'_>, slug: &str, report: &Report) -> Vec<SweepTable> {
-    let request = destination.request;
-    match destination.variants.get(slug) {
-        Some(variant) if request.is_sweep() || request.experiment.is_some() => variant
+fn sweep_tables(
+    destination: &Destination<'_>,
+    selected: &Selected,
+    report: &Report,
+) -> Vec<SweepTable> {
+    match destination.variants.get(selected.paper.slug) {
+        Some(variant) if destination.request.prints_tables() => variant
             .sweeps
             .iter()
-            .filter_map(|sweep| sweep.table(report))
+            .filter_map(|sweep| sweep.table(&selected.manifest, report))
             .collect(),
         _ => Vec::new(),
     }

@@ -14,6 +14,7 @@ use super::simplify::{
 };
 use super::style::{Styles, twin};
 use super::sweep;
+use crate::names::Names;
 use crate::number::natural_order;
 use harness_formats::axes_text::{decode, decode_value};
 use harness_formats::summaries::{FigureKind, FigureRow, Summary};
@@ -30,6 +31,19 @@ impl Plot {
         rows: &[FigureRow],
         styles: &Styles,
     ) -> Self {
+        let names = Names::new(manifest, &experiment.name).in_sweep(figure.is_sweep);
+        Self::with_names(names, experiment, figure, rows, styles)
+    }
+
+    /// Like [`Self::new`], with the names that a table beside the figure uses.
+    pub(crate) fn with_names(
+        names: Names<'_>,
+        experiment: &ExperimentSpec,
+        figure: &Figure,
+        rows: &[FigureRow],
+        styles: &Styles,
+    ) -> Self {
+        let manifest = names.manifest;
         let rows = &*sweep::with_further_panels(figure, rows);
         let (x_log, y_log) = log_axes(figure, rows);
         let distinct: BTreeSet<&str> = rows.iter().map(|row| row.series.as_str()).collect();
@@ -40,7 +54,7 @@ impl Plot {
         series.sort_by_cached_key(|(name, text)| (natural_order(name), *text));
 
         let encoded_series: Vec<&str> = series.iter().map(|(_, text)| *text).collect();
-        let mut panels = group_into_panels(manifest, figure, rows, &encoded_series);
+        let mut panels = group_into_panels(names, figure, rows, &encoded_series);
         let titles: Vec<String> = panels.iter().map(|panel| panel.title.clone()).collect();
         let is_over_cost =
             matches!(figure.x, FigureX::Metric(_)) && !figure.is_over_scalar(experiment);
@@ -61,15 +75,12 @@ impl Plot {
             merge_equal_panels(&mut panels);
         }
 
-        let x_name = match &figure.x {
-            FigureX::Step => "step",
-            FigureX::Metric(name) | FigureX::Axis(name) => name,
-        };
+        let x_label = x_label(names, experiment, figure);
         let is_of_target = manifest.target(&experiment.name, &figure.y).is_some();
         let mut plot = Self {
             is_of_target,
-            title: figure.title.clone(),
-            x_label: x_label(manifest, experiment, figure, x_name),
+            title: sweep::figure_title(figure, &x_label),
+            x_label,
             y_label: label_or(&figure.y_label, experiment, &figure.y),
             x_log,
             y_log,
@@ -106,9 +117,9 @@ impl Plot {
         }
         let method_style = |axes: &Axes| styles.of(&label_in(manifest, &experiment.name, axes));
         pair_series(&mut plot, figure, method_style);
-        if figure.is_sweep {
+        if names.keeps_hyphens {
             for series in &mut plot.series {
-                series.name = sweep::curve_name(manifest, figure, &series.axes);
+                series.name = sweep::curve_name(names, figure, &series.axes);
             }
         }
         if !is_of_target {
@@ -170,7 +181,7 @@ fn pair_series(plot: &mut Plot, figure: &Figure, method_style: impl Fn(&Axes) ->
 
 /// Sorts the rows into panels and curves. `series` lists the values of their column `series`, in the legend's order.
 fn group_into_panels(
-    manifest: &Manifest,
+    names: Names<'_>,
     figure: &Figure,
     rows: &[FigureRow],
     series: &[&str],
@@ -197,7 +208,7 @@ fn group_into_panels(
             overlay,
             ..curve
         });
-        panels.push(panel(manifest, figure, text, curves.collect()));
+        panels.push(panel(names, figure, text, curves.collect()));
     }
     panels.sort_by_cached_key(|panel| natural_order(&panel.title));
     panels
@@ -250,18 +261,15 @@ fn label_or(label: &str, experiment: &ExperimentSpec, name: &str) -> String {
 }
 
 /// Returns a panel with a title such as `data = iris`, which is empty in a figure without panels.
-fn panel(manifest: &Manifest, figure: &Figure, text: &str, curves: Vec<Curve>) -> Panel {
+fn panel(names: Names<'_>, figure: &Figure, text: &str, curves: Vec<Curve>) -> Panel {
     let (title, value) = match (&figure.panels, decode_value(text)) {
         _ if !figure.further_panels.is_empty() => {
-            (sweep::panel_title(manifest, figure, text), String::new())
+            (sweep::panel_title(names, figure, text), String::new())
         }
         (Some(axis), Ok(value @ Value::Text(_))) if figure.is_sweep => {
-            (sweep::title(manifest, axis, &value), value.to_string())
+            (sweep::title(names, axis, &value), names.value(&value))
         }
-        (Some(axis), Ok(value)) => (
-            value_label(manifest, axis, &value),
-            value_text(manifest, axis, &value),
-        ),
+        (Some(axis), Ok(value)) => (names.setting(axis, &value), names.quantity(axis, &value)),
         _ => (text.to_owned(), text.to_owned()),
     };
     Panel {
@@ -284,57 +292,25 @@ pub(crate) fn axes_label(manifest: &Manifest, axes: &Axes) -> String {
 
 /// Like [`axes_label`], but prefers the display names of one experiment.
 pub(crate) fn label_in(manifest: &Manifest, experiment: &str, axes: &Axes) -> String {
-    let parts: Vec<String> = axes
-        .iter()
-        .map(|(name, value)| match value {
-            Value::Text(word) => match manifest.names.get(&format!("{experiment}.{word}")) {
-                Some(given) => given.clone(),
-                None => display_name(manifest, word),
-            },
-            other => value_label(manifest, name, other),
-        })
-        .collect();
-    parts.join(", ")
+    Names::new(manifest, experiment).series(axes)
 }
 
 /// Returns the text that stands for an axis value in a legend.
 pub fn value_label(manifest: &Manifest, axis: &str, value: &Value) -> String {
-    let name = display_name(manifest, axis);
-    format!("{name} = {}", value_text(manifest, axis, value))
-}
-
-fn value_text(manifest: &Manifest, axis: &str, value: &Value) -> String {
-    match (value, manifest.units.get(axis)) {
-        (Value::Text(word), _) => display_name(manifest, word),
-        (number, Some(unit)) => format!("{number} {unit}"),
-        (number, None) => number.to_string(),
-    }
-}
-
-/// Returns a word's display name, by default the word without its hyphens.
-pub(super) fn display_name(manifest: &Manifest, word: &str) -> String {
-    match manifest.names.get(word) {
-        Some(given) => given.clone(),
-        None if word.starts_with("file:") || word.starts_with('-') => word.to_owned(),
-        None => word.replace('-', " "),
-    }
+    Names::new(manifest, "").setting(axis, value)
 }
 
 /// Returns the label of the horizontal axis. A grid axis has its own display name and unit.
-fn x_label(
-    manifest: &Manifest,
-    experiment: &ExperimentSpec,
-    figure: &Figure,
-    x_name: &str,
-) -> String {
-    let label = label_or(&figure.x_label, experiment, x_name);
-    if !matches!(figure.x, FigureX::Axis(_)) || label != x_name {
-        return label;
-    }
-    let name = display_name(manifest, x_name);
-    match manifest.units.get(x_name) {
-        Some(unit) => format!("{name} ({unit})"),
-        None => name,
+fn x_label(names: Names<'_>, experiment: &ExperimentSpec, figure: &Figure) -> String {
+    let name = match &figure.x {
+        FigureX::Step => "step",
+        FigureX::Metric(name) | FigureX::Axis(name) => name,
+    };
+    let label = label_or(&figure.x_label, experiment, name);
+    if matches!(figure.x, FigureX::Axis(_)) && label == name {
+        names.heading(name)
+    } else {
+        label
     }
 }
 

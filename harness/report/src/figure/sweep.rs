@@ -3,13 +3,13 @@
 use std::borrow::Cow;
 use std::collections::BTreeSet;
 
-use harness_core::manifest::{Figure, Manifest};
+use harness_core::manifest::Figure;
 use harness_core::{Axes, Value};
 use harness_formats::axes_text::{decode, encode};
 use harness_formats::summaries::FigureRow;
 
-use super::arrange::{display_name, value_label};
 use crate::frames::row_axes;
+use crate::names::Names;
 
 /// Returns the axes that distinguish the curves of one panel.
 pub(super) fn curve_axes(figure: &Figure) -> Vec<&str> {
@@ -45,9 +45,9 @@ pub(super) fn with_further_panels<'a>(
 }
 
 /// Returns the title of a panel from [`with_further_panels`], with a line for each axis.
-pub(super) fn panel_title(manifest: &Manifest, figure: &Figure, panel: &str) -> String {
+pub(super) fn panel_title(names: Names<'_>, figure: &Figure, panel: &str) -> String {
     let axes = decode(panel).unwrap_or_default();
-    let lines = panel_axes(figure).filter_map(|axis| Some(title(manifest, axis, axes.get(axis)?)));
+    let lines = panel_axes(figure).filter_map(|axis| Some(title(names, axis, axes.get(axis)?)));
     lines.collect::<Vec<_>>().join(",\n")
 }
 
@@ -61,29 +61,34 @@ pub(super) fn row_length(figure: &Figure, rows: &[FigureRow]) -> Option<usize> {
     Some(values.collect::<BTreeSet<_>>().len())
 }
 
-/// Returns the name of a curve. It starts with the method, spelt as in the sweep's table.
-pub(super) fn curve_name(manifest: &Manifest, figure: &Figure, curve: &Axes) -> String {
+/// Returns the name of a curve. In a sweep's own figure, only the method goes without the name of its axis.
+pub(super) fn curve_name(names: Names<'_>, figure: &Figure, curve: &Axes) -> String {
+    if !figure.is_sweep {
+        return names.series(curve);
+    }
     let axes = curve_axes(figure).into_iter().enumerate();
     let parts = axes.filter_map(|(index, axis)| match curve.get(axis)? {
-        Value::Text(method) if index == 0 => Some(method.clone()),
-        value => Some(label(manifest, axis, value)),
+        method @ Value::Text(_) if index == 0 => Some(names.value(method)),
+        value => Some(names.setting(axis, value)),
     });
     parts.collect::<Vec<_>>().join(", ")
 }
 
 /// Returns the part of a panel's title for one axis, on two lines if a narrow panel needs them.
-pub(super) fn title(manifest: &Manifest, axis: &str, value: &Value) -> String {
+pub(super) fn title(names: Names<'_>, axis: &str, value: &Value) -> String {
     const MAX_CHARACTERS: usize = 23;
-    match label(manifest, axis, value) {
+    match names.setting(axis, value) {
         long if long.chars().count() > MAX_CHARACTERS => long.replacen("= ", "=\n", 1),
         short => short,
     }
 }
 
-/// Returns a label such as `graph = erdos-renyi`, whose value is spelt as in the sweep's table.
-fn label(manifest: &Manifest, axis: &str, value: &Value) -> String {
-    match value {
-        Value::Text(word) => format!("{} = {word}", display_name(manifest, axis)),
-        other => value_label(manifest, axis, other),
+/// Returns a figure's title. A sweep's ends with its horizontal axis, which gets the name that the axis displays.
+pub(super) fn figure_title(figure: &Figure, x_label: &str) -> String {
+    match figure.title.rsplit_once(" against ") {
+        Some((start, end)) if figure.is_sweep && end == figure.x_label => {
+            format!("{start} against {x_label}")
+        }
+        _ => figure.title.clone(),
     }
 }

@@ -3,20 +3,23 @@
 use harness_core::axes::Axes;
 use harness_core::diagnostics::nonzero_counts;
 use harness_core::grid;
-use harness_core::manifest::{ExperimentSpec, Figure, TableSpec, pooled};
+use harness_core::manifest::{ExperimentSpec, Figure, TableSpec};
 use harness_core::run::Outcome;
 use harness_core::size::Size;
 use harness_core::tuning::is_pilot;
 use minijinja::{Value, context};
 
+use super::lines::explain_lines;
 use super::plots::PlotSource;
 use crate::figure::Styles;
 use crate::kind::ReportKind;
+use crate::names::Medium;
 use crate::number::{join_interval, significant};
 use crate::results::{Results, file_stem};
+use crate::table::{DeclaredTable, varying_axes};
 use crate::templates::{code, escape_literal, escape_markdown};
 use harness_formats::outcomes::CellRow;
-use harness_formats::summaries::{Band, FigureKind, FigureRow, Summary, TableRows};
+use harness_formats::summaries::{Summary, TableRows};
 
 /// Tables with more rows than this are folded.
 const LONG_TABLE: usize = 16;
@@ -110,7 +113,7 @@ fn cases(experiment: &ExperimentSpec) -> Vec<String> {
 }
 
 /// Returns the number of replicates in the report, which further looks may have raised.
-fn replicates<'a>(
+pub(super) fn replicates<'a>(
     experiment: &ExperimentSpec,
     size: Size,
     cells: impl Iterator<Item = &'a CellRow>,
@@ -186,7 +189,7 @@ pub(super) fn figure_view(
     let plot = source.plot(kind, &Styles::default());
 
     let caption = super::fill_in_caption(results, &figure.caption);
-    let explanation = explain_lines(results, experiment, figure, rows);
+    let explanation = explain_lines(results, experiment, figure, rows, Medium::Screen);
     let missing = plot.omitted();
     let lines = escape_markdown(&format!("{explanation}{missing}"));
     context! {
@@ -203,88 +206,6 @@ pub(super) fn figure_view(
     }
 }
 
-/// Says what the lines and bands of a figure stand for.
-fn explain_lines(
-    results: &Results<'_>,
-    experiment: &ExperimentSpec,
-    figure: &Figure,
-    rows: &[FigureRow],
-) -> String {
-    let measured = || rows.iter().filter(|row| row.kind == FigureKind::Measured);
-    let runs = measured().map(|row| row.y.n).max().unwrap_or(0);
-    if runs < 2 {
-        return "The figure shows one run per setting.".to_owned();
-    }
-
-    // The page of a paper with statements has only complete sentences.
-    let [start, range, deciles] = if results.manifest.statements.is_empty() {
-        [
-            "Line: median",
-            "; band: their range",
-            "; band: their 10–90 % quantiles",
-        ]
-    } else {
-        [
-            "Lines are medians",
-            ", and bands show their range",
-            ", and bands cover the middle 80 %",
-        ]
-    };
-    let line = format!(
-        "{start} of {runs} runs{}",
-        describe_pooling(results, experiment, figure)
-    );
-    let replicates = replicates(experiment, results.size, results.report.cells.iter());
-    let band = Band::for_replicates(replicates);
-    let bands = match band {
-        _ if measured().all(|row| row.y.band().is_none()) => "",
-        Band::Range => range,
-        Band::Deciles => deciles,
-    };
-    format!("{line}{bands}.{}", explain_bars(rows, band))
-}
-
-/// Says what the horizontal bars of a figure stand for, after a space; empty if it has none.
-pub(crate) fn explain_bars(rows: &[FigureRow], band: Band) -> &'static str {
-    let has_bar = |row: &FigureRow| row.kind == FigureKind::Measured && row.x_band.is_some();
-    match band {
-        _ if !rows.iter().any(has_bar) => "",
-        Band::Range => " Horizontal positions are medians too, and bars show their range.",
-        Band::Deciles => " Horizontal positions are medians too, and bars cover the middle 80 %.",
-    }
-}
-
-/// Names the axes on which a figure tunes or pools its runs, after a comma; empty if there are none.
-fn describe_pooling(results: &Results<'_>, experiment: &ExperimentSpec, figure: &Figure) -> String {
-    // Every grid point is drawn by itself.
-    if figure.is_over_scalar(experiment) {
-        return String::new();
-    }
-
-    // The figure of `[own-data]` shows only the best value of a tuned axis.
-    let tuned = match &results.manifest.own_data {
-        Some(own_data) if own_data.experiment == experiment.name => own_data.tune.as_slice(),
-        _ => &[],
-    };
-    let tuning = results.manifest.tuning(&experiment.name);
-    let free = tuning.map_or_else(Vec::new, |tuning| tuning.free_in_figure(figure));
-    let (chosen, mixed): (Vec<String>, Vec<String>) =
-        pooled(&grid::points(experiment, results.size), figure)
-            .into_iter()
-            .filter(|name| !tuned.contains(name))
-            .partition(|name| free.contains(name));
-
-    let mut text = String::new();
-    for (words, axes) in [(", at the tuned ", chosen), (", pooled over ", mixed)] {
-        let mut axes: Vec<String> = axes.iter().map(|name| format!("`{name}`")).collect();
-        axes.sort();
-        if !axes.is_empty() {
-            text.extend([words, &axes.join(", ")]);
-        }
-    }
-    text
-}
-
 /// Returns the template data of a table; `None` if the report was written without it.
 fn table_view(
     results: &Results<'_>,
@@ -293,7 +214,21 @@ fn table_view(
 ) -> Option<Value> {
     let stem = file_stem(&experiment.name, &spec.id);
     let table = results.report.tables.get(&stem)?;
-    let (axes, rows) = table_cells(experiment, spec, table, escape_literal);
+    // A paper's own table spells the values as its claims select them.
+    let (axes, rows) = if results.report.has_sweep(&experiment.name) {
+        let named = DeclaredTable::new(results, experiment, spec, table, Medium::Screen);
+        let mut rows = named.rows;
+        for text in rows
+            .iter_mut()
+            .flat_map(|row| &mut row[..named.headings.len()])
+        {
+            *text = escape_literal(text);
+        }
+        let headings = named.headings.iter().map(|text| escape_literal(text));
+        (headings.collect(), rows)
+    } else {
+        table_cells(experiment, spec, table)
+    };
 
     Some(context! {
         title => escape_markdown(spec.title.trim_end_matches('.')),
@@ -307,22 +242,16 @@ fn table_view(
 }
 
 /// Returns the axes that vary in a table, and one row per grid point with their values and then the metrics.
-pub(crate) fn table_cells<'a>(
+fn table_cells(
     experiment: &ExperimentSpec,
     spec: &TableSpec,
-    table: &'a TableRows,
-    format_value: impl Fn(&str) -> String,
-) -> (Vec<&'a String>, Vec<Vec<String>>) {
-    let varies = |name: &&String| {
-        let mut pairs = table.rows.windows(2);
-        pairs.any(|pair| pair[0].axes.get(name) != pair[1].axes.get(name))
-    };
-    let axes: Vec<&String> = table.axes.iter().filter(varies).collect();
-
+    table: &TableRows,
+) -> (Vec<String>, Vec<Vec<String>>) {
+    let axes = varying_axes(table);
     let rows = table.rows.chunk_by(|a, b| a.axes == b.axes).map(|rows| {
         let values = axes.iter().map(|name| {
             let value = rows[0].axes.get(name);
-            value.map_or_else(String::new, |value| format_value(&value.to_string()))
+            value.map_or_else(String::new, |value| escape_literal(&value.to_string()))
         });
         let numbers = spec.metrics.iter().map(|metric| {
             let row = rows.iter().find(|row| row.metric == *metric);
@@ -335,7 +264,7 @@ pub(crate) fn table_cells<'a>(
         values.chain(numbers).collect()
     });
     let rows = rows.collect();
-    (axes, rows)
+    (axes.into_iter().map(str::to_owned).collect(), rows)
 }
 
 /// Like [`spread`], for the costs of reaching a target. A run that diverged has not reached it either.

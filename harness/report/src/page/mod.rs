@@ -7,6 +7,7 @@ mod experiment;
 mod exponents;
 mod failures;
 mod held_out;
+mod lines;
 mod numbers;
 mod paper;
 mod plots;
@@ -31,9 +32,9 @@ use minijinja::{Value, context};
 
 pub(crate) use self::claim::claim_view;
 pub use self::claim::seen;
-pub(crate) use self::experiment::{explain_bars, table_cells};
 pub(crate) use self::exponents::typeset;
 pub use self::failures::deciding_test;
+pub(crate) use self::lines::explain_lines;
 pub use self::numbers::{Chart, Numbers, numbers};
 pub(crate) use self::paper::{answer, describe_sources, sources};
 pub use self::plots::PlotSource;

@@ -7,6 +7,7 @@ use harness_formats::summaries::FigureRow;
 
 use crate::figure::{Plot, Styles, series_names};
 use crate::kind::ReportKind;
+use crate::names::Names;
 use crate::own_data::comparison::name_series;
 use crate::results::{Report, Results, file_stem};
 
@@ -27,13 +28,10 @@ pub struct PlotSource<'a> {
 
 impl PlotSource<'_> {
     pub(super) fn plot(&self, kind: &dyn ReportKind, styles: &Styles) -> Plot {
-        let mut plot = Plot::new(
-            self.manifest,
-            self.experiment,
-            self.figure,
-            self.rows,
-            styles,
-        );
+        let name = &self.experiment.name;
+        let is_sweep = self.figure.is_sweep || self.report.has_sweep(name);
+        let names = Names::new(self.manifest, name).in_sweep(is_sweep);
+        let mut plot = Plot::with_names(names, self.experiment, self.figure, self.rows, styles);
         kind.adjust_plot(self, &mut plot);
         plot
     }

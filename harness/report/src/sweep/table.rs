@@ -3,15 +3,18 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use harness_core::axes::Axes;
+use harness_core::manifest::Manifest;
 use harness_core::statistics::median_is_bounded;
 use harness_core::tuning::is_pilot;
 use harness_formats::summaries::{Summary, TableRow};
 use serde_json::{Value, json};
 
 use super::{LEVEL, SUFFIX, Sweep, TunedAxes, extend_distinct};
+use crate::column::estimates;
 use crate::json::json_number;
-use crate::number::{alike, decimal_place_for, join_interval, magnitude, scientific, significant};
+use crate::names::{Medium, Names};
 use crate::results::Report;
+use crate::table::describe_medians;
 
 /// The outcomes that the table counts, because their runs did not reach a regular end.
 const COUNTED: [&str; 4] = ["diverged", "out-of-budget", "failed", "skipped"];
@@ -27,6 +30,10 @@ pub struct SweepTable {
     axes: [Vec<String>; 2],
     rows: Vec<Row>,
     tuned: Option<TunedAxes>,
+    /// The headings of the axes that have a display name or a unit.
+    headings: BTreeMap<String, String>,
+    /// The display names of the values.
+    names: BTreeMap<harness_core::Value, String>,
 }
 
 #[derive(Clone, Debug)]
@@ -106,7 +113,31 @@ impl SweepTable {
             axes: [shared, differing],
             rows,
             tuned,
+            headings: BTreeMap::new(),
+            names: BTreeMap::new(),
         })
+    }
+
+    /// Shows the axes and their values under a manifest's display names, as the figures do.
+    pub fn use_names(&mut self, manifest: &Manifest) {
+        let names = Names::new(manifest, &self.experiment).in_sweep(true);
+        for axis in self.axes.iter().flatten() {
+            let heading = names.declared_heading(axis);
+            self.headings.extend(heading.map(|it| (axis.clone(), it)));
+            let values = self.rows.iter().filter_map(|row| row.axes.get(axis));
+            self.names
+                .extend(values.map(|value| (value.clone(), names.value(value))));
+        }
+    }
+
+    /// Returns the grid points of the rows.
+    pub(crate) fn points(&self) -> impl Iterator<Item = &Axes> {
+        self.rows.iter().map(|row| &row.axes)
+    }
+
+    /// Returns the number of columns that hold axes.
+    pub(crate) fn axis_count(&self) -> usize {
+        self.axes.iter().flatten().count()
     }
 
     /// Marks the rows at the grid points of the paper's own run.
@@ -132,29 +163,35 @@ impl SweepTable {
         self.tuned.is_some()
     }
 
-    /// Returns whether tuning chose a value at the edge of its grid for a row.
-    fn is_at_edge(&self, row: &Row) -> bool {
-        let tuned = self.tuned.as_ref();
-        tuned.is_some_and(|it| it.axes().any(|axis| it.is_at_edge(&row.axes, axis)))
-    }
-
-    fn has_marks(&self) -> bool {
+    fn has_marks(&self, medium: Medium<'_>) -> bool {
         // A tuned row has the default value only by chance.
-        !self.is_tuned() && self.has_own_setting() && !self.rows.iter().all(|row| row.is_default)
+        matches!(medium, Medium::Screen)
+            && !self.is_tuned()
+            && self.has_own_setting()
+            && !self.rows.iter().all(|row| row.is_default)
     }
 
     /// Returns the header and the rows as plain text, with a column for each of these metrics.
     pub fn texts(&self, metrics: &[String]) -> Vec<Vec<String>> {
-        let has_marks = self.has_marks();
+        self.cells(metrics, Medium::Screen)
+    }
+
+    /// Like [`Self::texts`], for any medium.
+    pub(crate) fn cells(&self, metrics: &[String], medium: Medium<'_>) -> Vec<Vec<String>> {
+        let has_marks = self.has_marks(medium);
         let [shared, differing] = &self.axes;
 
         let mut columns = vec![self.column("", |row| {
             if has_marks && row.is_default { "*" } else { "" }.to_owned()
         })];
-        columns.extend(shared.iter().map(|axis| self.axis_column(axis)));
+        columns.extend(shared.iter().map(|axis| self.axis_column(axis, medium)));
         columns.push(self.column("run", |row| row.side.clone()));
-        columns.extend(differing.iter().map(|axis| self.axis_column(axis)));
-        columns.extend(metrics.iter().map(|metric| self.metric_column(metric)));
+        columns.extend(differing.iter().map(|axis| self.axis_column(axis, medium)));
+        columns.extend(
+            metrics
+                .iter()
+                .map(|metric| self.metric_column(metric, medium)),
+        );
         columns.push(self.column("unfinished runs", Row::describe_unfinished));
         columns.retain(|column| column[1..].iter().any(|text| !text.is_empty()));
 
@@ -170,42 +207,46 @@ impl SweepTable {
             .collect()
     }
 
-    fn axis_column(&self, axis: &str) -> Vec<String> {
-        self.column(axis, |row| match (row.axes.get(axis), &self.tuned) {
-            (Some(value), Some(tuned)) if tuned.is_at_edge(&row.axes, axis) => {
-                format!("{value} (edge)")
+    fn axis_column(&self, axis: &str, medium: Medium<'_>) -> Vec<String> {
+        let heading = match medium {
+            Medium::Screen => self
+                .headings
+                .get(axis)
+                .map_or(axis, String::as_str)
+                .to_owned(),
+            Medium::Paper(names) => names.heading(axis),
+        };
+        self.column(&heading, |row| {
+            let Some(value) = row.axes.get(axis) else {
+                return String::new();
+            };
+            let name = self.names.get(value).cloned();
+            let text = name.unwrap_or_else(|| value.to_string());
+            match &self.tuned {
+                Some(tuned) => tuned.marked(text, &row.axes, axis),
+                None => text,
             }
-            (value, _) => value.map(ToString::to_string).unwrap_or_default(),
         })
     }
 
-    /// Uses one notation for the whole column, so that its numbers can be compared at a glance.
-    fn metric_column(&self, metric: &str) -> Vec<String> {
-        let is_plain = self
-            .rows
-            .iter()
-            .filter_map(|row| row.values.get(metric))
-            .map(|summary| summary.median.abs())
-            .filter(|size| size.is_normal())
-            .all(|size| (1e-3..1e7).contains(&size));
-        self.column(metric, |row| {
-            format_estimate(row.values.get(metric), is_plain)
-        })
+    fn metric_column(&self, metric: &str, medium: Medium<'_>) -> Vec<String> {
+        let heading = match medium {
+            Medium::Screen => metric.to_owned(),
+            Medium::Paper(_) => medium.metric(metric),
+        };
+        let values: Vec<_> = self.rows.iter().map(|row| row.values.get(metric)).collect();
+        let texts = estimates(&values, medium, false);
+        std::iter::once(heading).chain(texts).collect()
     }
 
     /// Explains the numbers and the marks.
     pub fn note(&self) -> String {
-        let counts = self.rows.iter().map(|row| row.outcomes.len());
-        let fewest = counts.clone().min().unwrap_or(0);
-        let most = counts.max().unwrap_or(0);
-        let mut text = if most == 1 {
-            "Final values of one run.".to_owned()
-        } else if fewest < most {
-            format!("Final values: median of {fewest} to {most} runs.")
-        } else {
-            format!("Final values: median of {most} runs.")
-        };
+        self.explain(Medium::Screen)
+    }
 
+    /// Like [`Self::note`], for any medium.
+    pub(crate) fn explain(&self, medium: Medium<'_>) -> String {
+        let mut text = describe_medians(self.rows.iter().map(|row| row.outcomes.len()));
         let bounded: Vec<bool> = self
             .rows
             .iter()
@@ -220,6 +261,7 @@ impl SweepTable {
             (true, true) => {
                 " Brackets hold a 95 % confidence interval, or the range of fewer than 6 runs."
             }
+            (false, true) if matches!(medium, Medium::Paper(_)) => " Brackets hold their range.",
             (false, true) => {
                 " Brackets hold their range; a 95 % confidence interval needs `--replicates 6`."
             }
@@ -232,14 +274,11 @@ impl SweepTable {
         {
             text.push_str(" The numbers leave out runs that diverged or have no value.");
         }
-        if self.has_marks() {
+        if self.has_marks(medium) {
             text.push_str(" An asterisk marks the default setting.");
         }
         if let Some(tuned) = &self.tuned {
-            text.extend([" ", &tuned.describe()]);
-        }
-        if self.rows.iter().any(|row| self.is_at_edge(row)) {
-            text.push_str(" A value at the edge of the grid may have a better one beyond it.");
+            text.push_str(&tuned.note(self.points(), medium));
         }
         text
     }
@@ -260,7 +299,7 @@ impl SweepTable {
             if let Some(tuned) = &self.tuned {
                 object["tuned"] = json!(tuned.axes().collect::<Vec<_>>().join(","));
                 object["tuned_on"] = json!(tuned.metric);
-                object["at_edge"] = json!(self.is_at_edge(row));
+                object["at_edge"] = json!(tuned.is_at_edge(&row.axes));
             }
             if !row.side.is_empty() {
                 object["run"] = json!(row.side);
@@ -409,31 +448,4 @@ fn read_rows(experiment: &str, side: &str, report: &Report) -> Vec<Row> {
         }
     }
     rows
-}
-
-/// Formats an estimate as `0.91 [0.89, 0.93]` or `9.10e-5 [8.90e-5, 9.30e-5]`, with up to four significant digits.
-fn format_estimate(summary: Option<&Summary>, is_plain: bool) -> String {
-    let Some(&Summary {
-        median, low, high, ..
-    }) = summary.filter(|summary| summary.n > 0)
-    else {
-        return "–".to_owned();
-    };
-
-    let values = [median, low, high];
-    if !is_plain {
-        join_interval(values.map(scientific))
-    } else if high - low < 10.0 * median.abs() && low.abs() > 0.1 * median.abs() {
-        let are_integers = values.iter().all(|value| value.fract() == 0.0);
-        let finest = magnitude(median) - 3;
-        let place = decimal_place_for(median, low, high, [f64::INFINITY; 2]);
-        alike(
-            values,
-            if are_integers { 0 } else { place.max(finest) },
-            join_interval,
-        )
-    } else {
-        // Ends of other magnitudes would lose their digits at a common decimal place.
-        join_interval(values.map(|value| significant(value, 3)))
-    }
 }

@@ -6,8 +6,10 @@ use harness_core::manifest::{ExperimentSpec, Manifest};
 use harness_core::tuning::pools;
 use harness_core::{Axes, Size, grid};
 
+use crate::names::Medium;
 use crate::page::text::list;
-use crate::templates::code;
+use crate::results::Results;
+use crate::tuning::Check;
 
 /// How the values in the rows of a sweep were chosen.
 #[derive(Clone, Debug)]
@@ -20,6 +22,10 @@ pub struct TunedAxes {
 }
 
 impl TunedAxes {
+    /// The sentence that explains the mark `(edge)`.
+    pub(crate) const EDGE: &str =
+        "A value at the edge of the grid may have a better one beyond it.";
+
     /// Returns `None` unless the experiment tunes an axis with several values that are not all `shown`.
     pub fn new(
         manifest: &Manifest,
@@ -49,17 +55,58 @@ impl TunedAxes {
         })
     }
 
-    pub(super) fn axes(&self) -> impl Iterator<Item = &str> {
+    /// Returns the tuned axes of a declared table or figure, which leaves the `free` ones to tuning. Its edges are those
+    /// of the sweep's table or, without one, those of the experiment's page.
+    pub(crate) fn of_free<'a>(
+        results: &'a Results<'_>,
+        spec: &'a ExperimentSpec,
+        free: &[String],
+    ) -> Option<Self> {
+        let mut shown = results.manifest.tuning(&spec.name)?.axes.clone();
+        shown.retain(|axis| !free.contains(axis));
+        let mut tuned = Self::new(results.manifest, spec, results.size, &shown)?;
+        if !results.report.has_sweep(&spec.name) {
+            let at_edge = Check::of(results).at_edge(spec);
+            for edges in tuned.edges.values_mut() {
+                edges.retain(|point| at_edge.contains(point));
+            }
+        }
+        Some(tuned)
+    }
+
+    pub(crate) fn axes(&self) -> impl Iterator<Item = &str> {
         self.edges.keys().map(String::as_str)
     }
 
-    /// Returns whether a point has the smallest or the largest value that was tried on an axis.
-    pub(super) fn is_at_edge(&self, point: &Axes, axis: &str) -> bool {
-        self.edges.get(axis).is_some_and(|it| it.contains(point))
+    /// Returns whether a point has the smallest or the largest value that was tried on some axis.
+    pub(crate) fn is_at_edge(&self, point: &Axes) -> bool {
+        self.edges.values().any(|edges| edges.contains(point))
     }
 
-    /// Says which metric chose the values.
-    pub(super) fn describe(&self) -> String {
+    /// Marks the text of a point's value on an axis, if that value is at the edge.
+    pub(crate) fn marked(&self, text: String, point: &Axes, axis: &str) -> String {
+        if self.edges.get(axis).is_some_and(|it| it.contains(point)) {
+            format!("{text} (edge)")
+        } else {
+            text
+        }
+    }
+
+    /// Says how the values in a table with rows at these points were chosen, after a space.
+    pub(crate) fn note<'a>(
+        &self,
+        mut points: impl Iterator<Item = &'a Axes>,
+        medium: Medium<'_>,
+    ) -> String {
+        let mut text = format!(" Each row has {}.", self.describe(medium));
+        if points.any(|point| self.is_at_edge(point)) {
+            text.extend([" ", Self::EDGE]);
+        }
+        text
+    }
+
+    /// Returns a phrase such as "the step size that gave the lowest final loss in 6 separate runs".
+    pub(crate) fn describe(&self, medium: Medium<'_>) -> String {
         let best = if self.larger_is_better {
             "highest"
         } else {
@@ -70,9 +117,9 @@ impl TunedAxes {
             pilots => format!("{pilots} separate runs"),
         };
         format!(
-            "Each row has the {} that gave the {best} final {} in {runs}.",
-            list(self.axes().map(code)),
-            code(&self.metric)
+            "the {} that gave the {best} final {} in {runs}",
+            list(self.axes().map(|axis| medium.axis(axis))),
+            medium.metric(&self.metric)
         )
     }
 }

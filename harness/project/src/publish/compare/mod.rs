@@ -82,7 +82,7 @@ impl Project {
                 }
             }
 
-            let mut comparison = compare(&first, &present);
+            let mut comparison = self.compare_named(&first, &present);
             if baseline == "HEAD" {
                 comparison
                     .inputs
@@ -90,7 +90,23 @@ impl Project {
             }
             return Ok(vec![comparison]);
         }
-        Ok(sides.iter().map(|other| compare(&first, other)).collect())
+        let compared = sides.iter().map(|other| self.compare_named(&first, other));
+        Ok(compared.collect())
+    }
+
+    /// Compares two sets of reports. The tables of a known paper get its display names, as in `run`.
+    fn compare_named(&self, one: &ReportSet, other: &ReportSet) -> Comparison {
+        let mut comparison = compare(one, other);
+        for (slug, tables) in &mut comparison.sweeps {
+            if !tables.is_empty()
+                && let Ok(paper) = self.load_whole(slug)
+            {
+                for table in tables {
+                    table.use_names(&paper.manifest);
+                }
+            }
+        }
+        comparison
     }
 
     /// Names the uncommitted edits of the papers whose results differ from those in Git's `HEAD`.

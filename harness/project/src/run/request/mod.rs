@@ -143,6 +143,11 @@ impl RunRequest {
         !self.set.is_empty() || !self.case.is_empty() || self.has_tuning()
     }
 
+    /// Returns whether the result is a table of final values for each experiment.
+    pub(crate) const fn prints_tables(&self) -> bool {
+        self.is_sweep() || self.experiment.is_some()
+    }
+
     pub(crate) const fn has_tuning(&self) -> bool {
         !self.tune.is_empty() || self.tune_on.is_some()
     }

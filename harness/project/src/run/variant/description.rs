@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use harness_core::Size;
 use harness_core::manifest::{Claim, ExperimentSpec, Manifest, Piece, Sentence};
-use harness_report::{Sweep, code};
+use harness_report::{Sweep, code, describe_metrics};
 
 use super::record::command;
 use crate::optional::own_data::DataArgument;
@@ -46,8 +46,7 @@ pub(crate) fn mark_as_variant(
     manifest.paper.explanation.clear_prose();
 
     // A caption names the data. A run of the whole paper is read beside the paper's page.
-    let is_alone = request.is_sweep() || request.experiment.is_some();
-    let keeps_captions = is_paper && is_alone && data.is_empty();
+    let keeps_captions = is_paper && request.prints_tables() && data.is_empty();
     for spec in &mut manifest.experiments {
         if let Some(original) = original.experiment(&spec.name) {
             clear_experiment(spec, original, !data.is_empty());
@@ -135,7 +134,7 @@ fn clear_experiment(spec: &mut ExperimentSpec, original: &ExperimentSpec, has_da
     for table in &mut spec.tables {
         let same = original.tables.iter().find(|other| other.id == table.id);
         if same.is_some_and(|original| original.title == table.title) {
-            table.title = table.metrics.join(", ");
+            table.title = describe_metrics(&spec.descriptions, &table.metrics);
         }
     }
 }

@@ -28,3 +28,4 @@ pub(crate) use description::mark_as_variant;
 pub(crate) use editor::{apply_changes, check_experiment};
 pub use record::record;
 pub(crate) use record::{PREFIX, VariantRecord, command, folder_name, folders, recorded};
+pub(crate) use sweep::printed_sweeps;

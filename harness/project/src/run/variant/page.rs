@@ -17,7 +17,7 @@ use crate::run::request::selection::Selected;
 use crate::text::{count, split_experiment};
 use crate::workspace::Project;
 
-/// The number of experiments that the page shows, unless they were swept.
+/// The number of experiments that the page shows, unless they were swept or the user has added a figure to them.
 const MAX_EXPERIMENTS: usize = 2;
 
 /// Returns the request's changes for the page of a paper; `None` if it has none, or keeps the page of a race or study.
@@ -43,6 +43,7 @@ pub(crate) fn describe(
 
     if let Some(with) = &request.with {
         announce_changed_claims(project, with, &original, manifest);
+        variant.figures.clone_from(&with.extends.figures);
     }
 
     for (name, file) in files {
@@ -70,7 +71,9 @@ pub(crate) fn describe(
         .collect();
     sort_by_prominence(&mut shown, &original);
     if !request.is_sweep() {
-        shown.truncate(MAX_EXPERIMENTS);
+        let mut others = shown.split_off(shown.len().min(MAX_EXPERIMENTS));
+        others.retain(|spec| variant.figures.iter().any(|(name, _)| *name == spec.name));
+        shown.extend(others);
     }
     variant.sweeps = shown
         .into_iter()

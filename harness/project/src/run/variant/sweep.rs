@@ -31,6 +31,19 @@ pub(super) fn sweep(
     }
 }
 
+/// Returns the requests for the tables that a run has printed. The answer about the user's table has none.
+pub(crate) fn printed_sweeps(manifest: &Manifest, request: &RunRequest) -> Vec<Sweep> {
+    if !manifest.is_paper() || !request.prints_tables() {
+        return Vec::new();
+    }
+    let question = manifest.own_data.as_ref().map(|it| &it.experiment);
+    let specs = manifest.experiments.iter();
+    specs
+        .filter(|spec| Some(&spec.name) != question)
+        .map(|spec| sweep(manifest, manifest, spec, request))
+        .collect()
+}
+
 /// Returns the metrics that an experiment's figures and tables show or, without any, its first metrics. That of the
 /// figure `lead` comes first.
 pub(super) fn main_metrics(spec: &ExperimentSpec, lead: Option<&String>) -> Vec<String> {

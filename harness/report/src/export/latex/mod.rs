@@ -4,6 +4,7 @@
 //! and is escaped, apart from code spans, and formulas such as ``$`x^2`$``.
 
 mod axis;
+mod experiments;
 mod plot;
 mod results;
 mod table;

@@ -1,15 +1,13 @@
-//! The claims, figures and tables of a report as a LaTeX document.
+//! The results of a paper as a LaTeX document, and its tables of claims.
 
 use harness_core::Size;
-use harness_core::manifest::{ExperimentSpec, Figure, Manifest, TableSpec};
 
 use super::text::with_formulas;
-use super::{Column, Document, LinePlot, Table};
-use crate::figure::{Plot, Styles};
-use crate::kind::{PaperReport, ReportKind};
-use crate::page::{explain_bars, fill_in_caption, plots, table_cells, text, verdict_word};
-use crate::results::{Results, file_stem};
-use harness_formats::summaries::{Band, TableRows};
+use super::{Column, Document, Table};
+use crate::kind::PaperReport;
+use crate::page::{text, verdict_word};
+use crate::results::Results;
+use crate::sweep::Sweep;
 
 /// The wording and width of the tables of claims and of tests.
 #[derive(Clone, Copy, Debug)]
@@ -35,11 +33,12 @@ impl ClaimsLayout {
 }
 
 impl Document {
-    /// Creates a document with the claims, figures and tables of a paper.
-    pub(crate) fn of_paper(results: &Results<'_>) -> Self {
+    /// Creates a document with the claims, figures and tables of a paper. The report must have the tables of the
+    /// `sweeps`.
+    pub fn of_paper(results: &Results<'_>, sweeps: &[Sweep]) -> Self {
         let mut document = Self::new(&results.manifest.paper.title);
         document.claims(results, ClaimsLayout::PAPER);
-        document.experiments(results, &PaperReport, "");
+        document.swept_experiments(results, &PaperReport, sweeps, "");
         document
     }
 
@@ -55,32 +54,6 @@ impl Document {
         for (name, mut table) in tables {
             table.is_wide = layout.is_wide;
             self.table(name, &table);
-        }
-    }
-
-    /// Appends the figures and tables that the manifest declares. `note` ends each figure's caption.
-    pub fn experiments(&mut self, results: &Results<'_>, kind: &dyn ReportKind, note: &str) {
-        let manifest = results.manifest;
-        let mut plots = plots(results, kind, Styles::default());
-        for experiment in &manifest.experiments {
-            let replicates = *experiment.replicates.at(results.size);
-            for figure in &experiment.figures {
-                let stem = file_stem(&experiment.name, &figure.id);
-                if let Some(plot) = plots.remove(&stem) {
-                    let rows = &results.report.figures[&stem];
-                    let bars = explain_bars(rows, Band::for_replicates(replicates));
-                    let note = format!("{bars}{note}");
-                    self.plot(&stem, &line_plot(results, figure, plot, replicates, &note));
-                }
-            }
-
-            for spec in &experiment.tables {
-                let stem = file_stem(&experiment.name, &spec.id);
-                let rows = results.report.tables.get(&stem);
-                if let Some(rows) = rows.filter(|table| !table.rows.is_empty()) {
-                    self.table(&stem, &summary_table(manifest, experiment, spec, rows));
-                }
-            }
         }
     }
 }
@@ -162,58 +135,4 @@ fn tests(results: &Results<'_>, caption: &str) -> Table {
         }
     }
     table
-}
-
-fn line_plot(
-    results: &Results<'_>,
-    figure: &Figure,
-    plot: Plot,
-    replicates: u32,
-    note: &str,
-) -> LinePlot {
-    let spread = match Band::for_replicates(replicates) {
-        _ if replicates < 2 => "",
-        Band::Range => "Lines show the median over replicates, and bands the range.",
-        Band::Deciles => "Lines show the median over replicates, and bands the 10–90 % quantiles.",
-    };
-    let title = with_formulas(plot.title.trim_end_matches('.'));
-    let caption = with_formulas(&fill_in_caption(results, &figure.caption));
-    let caption = format!("{title}. {caption} {spread}{note}");
-    LinePlot::new(caption.trim_end(), plot)
-}
-
-/// Returns a table with a row for each grid point and a column for each varying axis and each metric.
-fn summary_table(
-    manifest: &Manifest,
-    experiment: &ExperimentSpec,
-    spec: &TableSpec,
-    data: &TableRows,
-) -> Table {
-    let (axes, rows) = table_cells(experiment, spec, data, |text| display_name(manifest, text));
-    let header = axes
-        .iter()
-        .map(|name| (display_name(manifest, name), Column::Left));
-    let metrics = spec
-        .metrics
-        .iter()
-        .map(|name| (name.clone(), Column::Right));
-    let caption = format!(
-        "{}. Experiment `{}`: the median over replicates, with the range in brackets.",
-        with_formulas(spec.title.trim_end_matches('.')),
-        experiment.name
-    );
-
-    let mut table = Table::new(&caption, header.chain(metrics));
-    for row in rows {
-        table.row(row);
-    }
-    table
-}
-
-fn display_name(manifest: &Manifest, word: &str) -> String {
-    manifest
-        .names
-        .get(word)
-        .map_or(word, String::as_str)
-        .to_owned()
 }

@@ -45,6 +45,8 @@ pub struct Variant {
     pub sample: Option<String>,
     /// The experiments whose table and figure the page shows, in that order; it links to the others.
     pub sweeps: Vec<Sweep>,
+    /// The figures that the user has added or changed, by experiment and id.
+    pub figures: BTreeSet<(String, String)>,
     /// The paper's answer in this run and in the reference run, if this run has all claims.
     pub holds: Option<(String, Option<String>)>,
 }
@@ -123,11 +125,12 @@ impl Variant {
         // The title may name the user's files.
         let title = templates::escape_link_text(&manifest.paper.title);
         let mut files = render_plots(page.results, kind, origin, None, &page.plots, &title)?;
-        for (spec, figure) in page.shown() {
-            let Some(figure) = figure else { continue };
-            let stem = file_stem(&spec.name, &figure.id);
-            let svg = figure::svg(&page.plots[&stem], WIDE)?;
-            files.insert(format!("figures/{stem}-wide.svg"), svg.into_bytes());
+        for spec in page.shown() {
+            for figure in page.figures(spec) {
+                let stem = file_stem(&spec.name, &figure.id);
+                let svg = figure::svg(&page.plots[&stem], WIDE)?;
+                files.insert(format!("figures/{stem}-wide.svg"), svg.into_bytes());
+            }
         }
         let warnings = crate::tuning::Check::of(results).all();
         let tuning_warnings: Vec<_> = warnings.iter().map(|it| it.linked("claims")).collect();
@@ -206,8 +209,8 @@ impl<'a> Page<'a> {
             .collect()
     }
 
-    /// Returns the experiments whose results are shown, each with its first figure that has something to draw.
-    fn shown(&self) -> impl Iterator<Item = (&'a ExperimentSpec, Option<&'a Figure>)> {
+    /// Returns the experiments whose results are shown.
+    fn shown(&self) -> impl Iterator<Item = &'a ExperimentSpec> {
         let manifest = self.results.manifest;
         let swept = self.variant.sweeps.iter().map(|sweep| &sweep.experiment);
         let names: Vec<&String> = match &self.comparison {
@@ -225,30 +228,32 @@ impl<'a> Page<'a> {
         names
             .into_iter()
             .filter_map(|name| manifest.experiment(name))
-            .map(|spec| (spec, self.best_figure(spec)))
     }
 
-    /// Chooses among the figures that have something to draw: that of the sweep, or the paper's lead, or the first.
-    fn best_figure(&self, spec: &'a ExperimentSpec) -> Option<&'a Figure> {
+    /// Chooses among the figures that have something to draw. That of the sweep, or the paper's lead, or the first is
+    /// followed by those of the user, and by all others of a demo.
+    fn figures(&self, spec: &'a ExperimentSpec) -> Vec<&'a Figure> {
         let lead = self.results.manifest.paper.lead.as_ref();
-        spec.figures
-            .iter()
-            .filter(|figure| self.plots.contains_key(&file_stem(&spec.name, &figure.id)))
-            .min_by_key(|figure| {
-                let is_lead = lead
-                    .is_some_and(|(experiment, id)| *experiment == spec.name && *id == figure.id);
-                (figure.id != Sweep::FIGURE, !is_lead)
-            })
+        let name = |figure: &Figure| (spec.name.clone(), figure.id.clone());
+        let mut figures: Vec<&Figure> = spec.figures.iter().collect();
+        figures.retain(|figure| self.plots.contains_key(&file_stem(&spec.name, &figure.id)));
+        figures.sort_by_key(|figure| (figure.id != Sweep::FIGURE, lead != Some(&name(figure))));
+
+        let mut others = figures.split_off(figures.len().min(1));
+        others.retain(|it| spec.name == Sweep::DEMO || self.variant.figures.contains(&name(it)));
+        figures.extend(others);
+        figures
     }
 
-    /// Returns the template data of one experiment: its figure, its main `table`, and the `rest` of its numbers.
-    fn section(&self, spec: &ExperimentSpec, figure: Option<&Figure>) -> Value {
+    /// Returns the template data of one experiment: its figures, its main `table`, and the `rest` of its numbers.
+    fn section(&self, spec: &'a ExperimentSpec) -> Value {
         let results = self.results;
+        let figures = self.figures(spec);
         let common = context! {
             name => &spec.name,
             question => escape_markdown(spec.question.trim()),
             note => note(spec),
-            figure => figure.map(|figure| figure_view(results, self.kind, spec, figure)),
+            figures => figures.iter().map(|figure| figure_view(results, self.kind, spec, figure)).collect::<Value>(),
         };
 
         if let Some(wording) = self.wording() {
@@ -268,13 +273,13 @@ impl<'a> Page<'a> {
             .sweeps
             .iter()
             .find(|sweep| sweep.experiment == spec.name);
-        let table = sweep.and_then(|sweep| sweep.table(&results.report));
+        let table = sweep.and_then(|sweep| sweep.table(results.manifest, &results.report));
 
         // A sweep that includes the paper's setting needs no comparison with the reference run.
         let has_default_rows = sweep.is_some_and(|sweep| !sweep.axes.is_empty())
             && table.as_ref().is_some_and(SweepTable::has_own_setting);
         let mut rest = None;
-        if !has_default_rows && let Some(figure) = figure {
+        if !has_default_rows && let Some(figure) = figures.first() {
             let comparison = figure_table(results, self.reference, spec, figure);
             if comparison
                 .header
@@ -394,7 +399,7 @@ impl<'a> Page<'a> {
             setting => comparison.map(|comparison| escape_markdown(&comparison.own.setting)),
             runs => comparison.map(|comparison| comparison.groups[0].methods[0].counts().0),
             has_baselines => comparison.is_some_and(|comparison| !comparison.own.baselines.is_empty()),
-            sections => self.shown().map(|(spec, figure)| self.section(spec, figure)).collect::<Value>(),
+            sections => self.shown().map(|spec| self.section(spec)).collect::<Value>(),
             claims,
             untested => Value::from_iter(untested),
             refused => refused.collect::<Value>(),

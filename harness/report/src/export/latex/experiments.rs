@@ -1,0 +1,232 @@
+//! The figures and tables of experiments, with captions that need no knowledge of this program.
+
+use std::collections::BTreeSet;
+
+use harness_core::manifest::{ExperimentSpec, Figure, TableSpec};
+use harness_core::{Axes, grid};
+use harness_formats::summaries::{FigureRow, TableRows};
+
+use super::text::with_formulas;
+use super::{Column, Document, LinePlot, Table};
+use crate::figure::{Plot, Styles};
+use crate::kind::ReportKind;
+use crate::names::{Medium, Names};
+use crate::page::text::{capitalised, list};
+use crate::page::{explain_lines, fill_in_caption, plots};
+use crate::results::{Results, file_stem};
+use crate::sweep::{Sweep, SweepTable, TunedAxes};
+use crate::table::{DeclaredTable, describe_metrics};
+use crate::tuning::Choices;
+
+/// The number of settings whose tuned values a figure's caption lists.
+const MAX_CHOICES: usize = 8;
+
+impl Document {
+    /// Appends the figures and tables that the manifest declares. `note` ends each figure's caption.
+    pub fn experiments(&mut self, results: &Results<'_>, kind: &dyn ReportKind, note: &str) {
+        self.swept_experiments(results, kind, &[], note);
+    }
+
+    /// Like [`Self::experiments`], but the experiments of these `sweeps` get the table that their run has printed.
+    pub(super) fn swept_experiments(
+        &mut self,
+        results: &Results<'_>,
+        kind: &dyn ReportKind,
+        sweeps: &[Sweep],
+        note: &str,
+    ) {
+        let mut plots = plots(results, kind, Styles::default());
+        for spec in &results.manifest.experiments {
+            let sweep = sweeps.iter().find(|sweep| sweep.experiment == spec.name);
+            let experiment = Experiment {
+                results,
+                spec,
+                names: results.names(spec),
+                sweep: sweep.and_then(|sweep| sweep.table(results.manifest, &results.report)),
+            };
+            for figure in &spec.figures {
+                let stem = file_stem(&spec.name, &figure.id);
+                if let Some(plot) = plots.remove(&stem) {
+                    let rows = &results.report.figures[&stem];
+                    let caption = experiment.figure_caption(figure, &plot, rows) + note;
+                    self.plot(&stem, &LinePlot::new(&caption, plot));
+                }
+            }
+            for (name, table) in experiment.tables() {
+                self.table(&name, &table);
+            }
+        }
+    }
+}
+
+/// The results of one experiment.
+struct Experiment<'a> {
+    results: &'a Results<'a>,
+    spec: &'a ExperimentSpec,
+    names: Names<'a>,
+    /// The table that its run has printed.
+    sweep: Option<SweepTable>,
+}
+
+impl Experiment<'_> {
+    fn figure_caption(&self, figure: &Figure, plot: &Plot, rows: &[FigureRow]) -> String {
+        let Self { results, spec, .. } = *self;
+        sentences([
+            title(&plot.title),
+            with_formulas(fill_in_caption(results, &figure.caption).trim()),
+            explain_lines(results, spec, figure, rows, Medium::Paper(self.names)),
+            self.tuned_values(figure).unwrap_or_default(),
+            self.fixed_settings(),
+        ])
+    }
+
+    /// Says how a figure's curves were tuned, and which values were chosen.
+    fn tuned_values(&self, figure: &Figure) -> Option<String> {
+        let Self {
+            results,
+            spec,
+            names,
+            ..
+        } = *self;
+        let free = results.manifest.tuning(&spec.name)?.free_in_figure(figure);
+        let tuned = TunedAxes::of_free(results, spec, &free)?;
+        let mut points = grid::points(spec, results.size);
+        points.retain(|point| figure.select.takes(point));
+        let choices = Choices::read(results.manifest, spec, results.size, &results.report)?;
+        let chosen = choices.chosen(&points, &free);
+
+        let mut text = format!("Each setting has {}", tuned.describe(Medium::Paper(names)));
+        let at_edge = chosen.iter().filter(|it| tuned.is_at_edge(it)).count();
+        if (1..=MAX_CHOICES).contains(&chosen.len()) {
+            let phrases = chosen.iter().map(|point| {
+                let values = list(tuned.axes().filter_map(|axis| {
+                    Some(tuned.marked(names.quantity(axis, point.get(axis)?), point, axis))
+                }));
+                match names.series(&distinguishing(point, &chosen).without(&free)) {
+                    setting if setting.is_empty() => values,
+                    setting => format!("{values} for {setting}"),
+                }
+            });
+            text.extend([": ", &phrases.collect::<Vec<_>>().join("; ")]);
+        } else if at_edge > 0 {
+            let count = chosen.len();
+            text.extend([format!(
+                ". In {at_edge} of {count} settings, a chosen value is at the edge"
+            )]);
+        }
+        text.push('.');
+        if at_edge > 0 {
+            text.extend([" ", TunedAxes::EDGE]);
+        }
+        Some(text)
+    }
+
+    /// Lists the settings that all rows of the sweep share; empty if there is no sweep.
+    fn fixed_settings(&self) -> String {
+        let fixed = self.sweep.as_ref().map(SweepTable::fixed);
+        let fixed = fixed.unwrap_or_default();
+        if fixed.is_empty() {
+            return String::new();
+        }
+        let settings = fixed.iter().map(|(axis, it)| self.names.setting(axis, it));
+        format!("Fixed: {}.", settings.collect::<Vec<_>>().join(", "))
+    }
+
+    /// Returns the declared tables by file name, and the sweep's own if none of them is the same.
+    fn tables(&self) -> Vec<(String, Table)> {
+        let mut tables = Vec::new();
+        let mut has_whole_sweep = false;
+        for spec in &self.spec.tables {
+            let stem = file_stem(&self.spec.name, &spec.id);
+            let data = self.results.report.tables.get(&stem);
+            let Some(data) = data.filter(|table| !table.rows.is_empty()) else {
+                continue;
+            };
+            let table = match self.sweep.as_ref().filter(|it| covers(it, spec, data)) {
+                Some(sweep) => {
+                    has_whole_sweep |= spec.metrics.len() == sweep.metrics.len();
+                    self.sweep_table(sweep, &spec.title, &spec.metrics)
+                }
+                None => self.declared_table(spec, data),
+            };
+            tables.push((stem, table));
+        }
+
+        if let Some(sweep) = self.sweep.as_ref().filter(|_| !has_whole_sweep) {
+            let title = describe_metrics(&self.spec.descriptions, &sweep.metrics);
+            // No declared table has an underscore in its name.
+            let name = format!("{}_sweep", self.spec.name);
+            tables.push((name, self.sweep_table(sweep, &title, &sweep.metrics)));
+        }
+        tables
+    }
+
+    fn sweep_table(&self, sweep: &SweepTable, heading: &str, metrics: &[String]) -> Table {
+        let medium = Medium::Paper(self.names);
+        let caption = self.table_caption(heading, metrics, sweep.explain(medium));
+        let mut rows = sweep.cells(metrics, medium);
+        let header = rows.remove(0);
+        table(&caption, header, sweep.axis_count(), rows)
+    }
+
+    fn declared_table(&self, spec: &TableSpec, data: &TableRows) -> Table {
+        let medium = Medium::Paper(self.names);
+        let declared = DeclaredTable::new(self.results, self.spec, spec, data, medium);
+        let caption = self.table_caption(&spec.title, &spec.metrics, declared.note);
+        let mut header = declared.headings;
+        let axes = header.len();
+        header.extend(spec.metrics.iter().map(|metric| medium.metric(metric)));
+        table(&caption, header, axes, declared.rows)
+    }
+
+    fn table_caption(&self, heading: &str, metrics: &[String], note: String) -> String {
+        let described = describe_metrics(&self.spec.descriptions, metrics);
+        let columns = if heading == described {
+            String::new()
+        } else {
+            with_formulas(&format!("The columns give {described}."))
+        };
+        sentences([title(heading), columns, note, self.fixed_settings()])
+    }
+}
+
+/// Returns whether a sweep's table has exactly the rows of a declared table, and all its metrics.
+fn covers(sweep: &SweepTable, spec: &TableSpec, data: &TableRows) -> bool {
+    let points: BTreeSet<&Axes> = data.rows.iter().map(|row| &row.axes).collect();
+    spec.metrics.iter().all(|it| sweep.metrics.contains(it))
+        && points == sweep.points().collect::<BTreeSet<_>>()
+}
+
+/// Returns a table whose first columns hold this number of `axes`.
+fn table(caption: &str, header: Vec<String>, axes: usize, rows: Vec<Vec<String>>) -> Table {
+    let layout = std::iter::repeat_n(Column::Left, axes).chain(std::iter::repeat(Column::Right));
+    let mut table = Table::new(caption, header.into_iter().zip(layout));
+    for row in rows {
+        table.row(row);
+    }
+    table
+}
+
+/// Returns the values of a point on the axes in which some of the `others` differ from it.
+fn distinguishing(point: &Axes, others: &[Axes]) -> Axes {
+    let differs = |axis: &&str| others.iter().any(|it| it.get(axis) != point.get(axis));
+    point.only(point.names().filter(differs))
+}
+
+/// Returns a title as a sentence. A symbol at its start, such as `n` or `log(x)`, keeps its case.
+fn title(text: &str) -> String {
+    let text = text.trim().trim_end_matches('.');
+    let first = text.split([' ', '-', ',']).next().unwrap_or_default();
+    let is_word = first.len() > 2 && first.chars().all(|letter| letter.is_ascii_lowercase());
+    let text = if is_word {
+        capitalised(text)
+    } else {
+        text.to_owned()
+    };
+    with_formulas(&text) + "."
+}
+
+fn sentences(parts: impl IntoIterator<Item = String>) -> String {
+    let parts = parts.into_iter().filter(|part| !part.is_empty());
+    parts.collect::<Vec<_>>().join(" ")
+}

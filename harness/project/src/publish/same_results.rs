@@ -49,6 +49,7 @@ pub(crate) fn comparable(stored: &Report, fresh: &Report) -> [Report; 2] {
         let mut report = report.clone();
         keep_shared_measurements(&mut report.measurements, &other.measurements);
         keep_shared_summaries(&mut report, other);
+        keep_shared_x_bands(&mut report, other);
         report
     });
     omit_new_ranges(&mut fresh, &stored);
@@ -156,6 +157,18 @@ pub(crate) fn keep_shared_summaries(report: &mut Report, other: &Report) {
     });
 }
 
+/// Removes the horizontal bands of the figures that have none in `other`, since version 0.14 did not store them.
+pub(crate) fn keep_shared_x_bands(report: &mut Report, other: &Report) {
+    for (stem, rows) in &mut report.figures {
+        let mut others = other.figures.get(stem).into_iter().flatten();
+        if others.all(|row| row.x_band.is_none()) {
+            for row in rows {
+                row.x_band = None;
+            }
+        }
+    }
+}
+
 /// Removes the ranges of the metrics for which a stored table has none, such as the means before version 0.6.
 fn omit_new_ranges(fresh: &mut Report, stored: &Report) {
     let has_range = |y: &Summary| [y.low, y.high].map(f64::to_bits) != [y.median.to_bits(); 2];
@@ -173,7 +186,33 @@ fn omit_new_ranges(fresh: &mut Report, stored: &Report) {
 
 #[cfg(test)]
 mod tests {
-    use super::differs_only_in_numbers;
+    use harness_report::{FigureKind, FigureRow};
+
+    use super::*;
+
+    #[test]
+    fn horizontal_bands_count_only_if_both_figures_have_them() {
+        let report = |x_band| {
+            let row = FigureRow {
+                panel: String::new(),
+                series: String::new(),
+                kind: FigureKind::Measured,
+                metric: "loss".to_owned(),
+                x: 2.0,
+                x_band,
+                y: Summary::of_one(1.0),
+            };
+            Report {
+                figures: [("fit-cost".to_owned(), vec![row])].into(),
+                ..Report::default()
+            }
+        };
+        let fresh = report(Some([1.0, 3.0]));
+        for (stored, differences) in [(None, 0), (Some([1.0, 3.0]), 0), (Some([1.0, 4.0]), 1)] {
+            let tables = differing_tables(&comparable(&report(stored), &fresh));
+            assert_eq!(tables.len(), differences, "{stored:?}");
+        }
+    }
 
     #[test]
     fn another_rounding_is_no_difference() {

@@ -77,7 +77,14 @@ impl Experiment<'_> {
             explain_lines(results, spec, figure, rows, Medium::Paper(self.names)),
             self.tuned_values(figure).unwrap_or_default(),
             self.fixed_settings(),
+            self.note_on_time(spec.draws_time(figure)),
         ])
+    }
+
+    /// Returns the experiment's note for a caption of times, because it says what they include and names the processor.
+    fn note_on_time(&self, shows_time: bool) -> String {
+        let note = self.spec.note.as_deref().filter(|_| shows_time);
+        note.map(with_formulas).unwrap_or_default()
     }
 
     /// Says how a figure's curves were tuned, and which values were chosen.
@@ -186,7 +193,9 @@ impl Experiment<'_> {
         } else {
             with_formulas(&format!("The columns give {described}."))
         };
-        sentences([title(heading), columns, note, self.fixed_settings()])
+        let on_time = self.note_on_time(metrics.iter().any(|it| self.spec.is_time(it)));
+        let fixed = self.fixed_settings();
+        sentences([title(heading), columns, note, fixed, on_time])
     }
 }
 

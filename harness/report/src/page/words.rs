@@ -236,6 +236,9 @@ fn with_interval(format: &Format, numbers: [f64; 3]) -> Option<String> {
             magnitude(value) - 1
         } else if magnitude(2.0 * value) == magnitude(half_width) {
             magnitude(value)
+        } else if word.is_none() && value.is_normal() && magnitude(value) < magnitude(half_width) {
+            // The estimate would be rounded to 0. A change of 0 % is shown as a tie below.
+            magnitude(half_width) - 1
         } else {
             i32::MAX
         };
@@ -542,6 +545,10 @@ mod tests {
                 "96.7 % [96.4, 96.9]",
             ),
             (Format::Plain, [0.6, -0.8, 2.1], "0.6 [−0.8, 2.1]"),
+            (Format::Plain, [-0.39, -2.88, 2.09], "−0.4 [−2.9, 2.1]"),
+            (Format::Percent, [0.002, -0.02, 0.024], "0.2 % [−2.0, 2.4]"),
+            (Format::Plain, [-0.054, -1.36, 1.24], "−0.1 [−1.4, 1.2]"),
+            (Format::Plain, [0.0, -1.0, 1.0], "0 [−1, 1]"),
             (compared(), [0.83, 0.78, 0.9], "17 % [10, 22] fewer"),
             (compared(), [1.02, 0.97, 1.07], "2 % [−3, 7] more"),
             (compared(), [1.0, 0.91, 1.03], "1.00× [0.91, 1.03] more"),

@@ -28,6 +28,7 @@ mod provenance;
 mod reservations;
 mod results;
 mod search;
+mod second_run;
 mod splice;
 mod stability;
 mod suspect;
@@ -70,6 +71,7 @@ pub use page::{
 pub use provenance::{PROVENANCE_FILE, Provenance, Verified};
 pub use results::{Context, JudgedClaim, Report, Results, file_stem};
 pub use search::{SEARCH_REPLACEMENTS, SearchHit, claim_terms, name_terms, paper_terms, search};
+pub use second_run::SecondRun;
 pub use splice::{SpliceError, splice};
 pub use stability::{Flips, JudgedSeeds, OtherSeeds, Stability, StabilityEntry, stability_page};
 pub use suspect::{SuspectRuns, find_suspects};

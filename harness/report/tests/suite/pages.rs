@@ -1,8 +1,9 @@
 //! Tests of the content of pages.
 
 use std::collections::BTreeSet;
+use std::sync::Arc;
 
-use harness_core::claims::{Verdict, judge_at};
+use harness_core::claims::{Confirmation, Verdict, judge_at};
 use harness_core::manifest::{Manifest, override_axis, parse};
 use harness_core::run::{Outcome, RunTable};
 use harness_core::size::Size;
@@ -151,6 +152,48 @@ fn lists_of_papers_link_into_the_reports() {
         .overview(Overview::Index)
         .expect("the template fits");
     assert!(empty.contains("There are no reports yet."), "{empty}");
+}
+
+#[test]
+fn lists_of_claims_include_a_failure_in_the_second_run() {
+    let made = made();
+    let page = |size, second, which| {
+        let mut results = results(&made, size, &made.findings);
+        Arc::make_mut(&mut results.evidence).confirmation = Some(Confirmation {
+            verdicts: [("C1".into(), second)].into(),
+            findings: Vec::new(),
+        });
+        let entry = IndexEntry {
+            manifest: &made.manifest,
+            results: [(size, results)].into(),
+            provenance: None,
+        };
+        let page = PaperList::new(&[entry], &SeedsByPaper::new()).overview(which);
+        page.expect("the template fits")
+    };
+
+    let index = page(Size::Paper, Verdict::NotReproduced, Overview::Index);
+    for part in [
+        "- ❌ **[descent C1]",
+        "**First run: reproduced.**",
+        "**Second run: not reproduced.**",
+    ] {
+        assert!(index.contains(part), "{index}");
+    }
+    let table = page(Size::Paper, Verdict::NotReproduced, Overview::Claims);
+    assert!(
+        table.contains("not reproduced in the second run"),
+        "{table}"
+    );
+
+    // The second run repeats only the full size, and only some claims.
+    for (size, second) in [
+        (Size::Quick, Verdict::NotReproduced),
+        (Size::Paper, Verdict::Untested),
+    ] {
+        let index = page(size, second, Overview::Index);
+        assert!(index.contains("No claim was refuted"), "{index}");
+    }
 }
 
 #[test]

@@ -70,7 +70,9 @@ pub use page::{
 };
 pub use provenance::{PROVENANCE_FILE, Provenance, Verified};
 pub use results::{Context, JudgedClaim, Report, Results, file_stem};
-pub use search::{SEARCH_REPLACEMENTS, SearchHit, claim_terms, name_terms, paper_terms, search};
+pub use search::{
+    Passage, SEARCH_REPLACEMENTS, SearchHit, claim_terms, name_terms, paper_terms, passages, search,
+};
 pub use second_run::SecondRun;
 pub use splice::{SpliceError, splice};
 pub use stability::{Flips, JudgedSeeds, OtherSeeds, Stability, StabilityEntry, stability_page};

@@ -5,7 +5,7 @@
 use std::cmp::Reverse;
 
 use harness_core::claims::Claim;
-use harness_core::manifest::{Answers, Manifest, Piece};
+use harness_core::manifest::{Answers, Manifest, Piece, Sentence};
 
 /// Replacements applied in order to lower-case text and queries. They remove accents, spell out Greek
 /// letters, and map American and British spellings to one form.
@@ -29,6 +29,24 @@ pub struct SearchHit<'a> {
     pub manifest: &'a Manifest,
     /// Its claims that match, in the order of the manifest; may be empty.
     pub claims: Vec<&'a Claim>,
+}
+
+/// A piece of a paper's indexed text, with which the site shows why the paper matches.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Passage {
+    /// Where it comes from, such as `Keywords`.
+    pub source: String,
+    /// Its Markdown.
+    pub text: String,
+}
+
+impl Passage {
+    fn new(source: &str, text: &str) -> Self {
+        Self {
+            source: source.to_owned(),
+            text: text.trim().to_owned(),
+        }
+    }
 }
 
 /// Returns the papers that match every word of a query, best first. `assets/site.js` of the site mirrors this.
@@ -59,26 +77,12 @@ pub fn search<'a>(manifests: &[&'a Manifest], query: &str) -> Vec<SearchHit<'a>>
 
 /// Returns the indexed words that name a paper, each preceded by a space.
 pub fn name_terms(manifest: &Manifest) -> String {
-    terms(&names(manifest))
+    passage_terms(&names(manifest))
 }
 
 /// Returns the indexed words of a paper, each preceded by a space.
 pub fn paper_terms(manifest: &Manifest) -> String {
-    let mut texts = vec![
-        names(manifest),
-        manifest.paper.says.clone(),
-        manifest.paper.intro.clone(),
-    ];
-    let answers = manifest.paper.answers.iter().flat_map(Answers::all);
-    for piece in answers
-        .flat_map(|answer| &answer.says)
-        .flat_map(|says| &says.0)
-    {
-        if let Piece::Words(words) = piece {
-            texts.push(words.clone());
-        }
-    }
-    terms(&texts.join(" "))
+    passage_terms(&[names(manifest), summary(manifest), answers(manifest)].concat())
 }
 
 /// Returns the indexed words of a claim, each preceded by a space.
@@ -89,19 +93,70 @@ pub fn claim_terms(manifest: &Manifest, claim: &Claim) -> String {
     ))
 }
 
-/// Returns the text that names a paper: slug, title, authors, topic and keywords.
-fn names(manifest: &Manifest) -> String {
-    let paper = &manifest.paper;
-    let authors = paper.authors.join(" ");
-    let keywords = manifest.paper.keywords.join(" ");
-    [
-        &*paper.slug,
-        &paper.title,
-        &authors,
-        &manifest.paper.topic,
-        &keywords,
+/// Returns all the indexed text of a paper and its claims, with the most informative passages first.
+pub fn passages(manifest: &Manifest) -> Vec<Passage> {
+    let claims = manifest.claims.iter();
+    let claims = claims.map(|claim| Passage::new(&format!("Claim {}", claim.id), &claim.says));
+    let mut all = [
+        names(manifest),
+        summary(manifest),
+        claims.collect(),
+        answers(manifest),
     ]
-    .join(" ")
+    .concat();
+    all.retain(|passage| !passage.text.is_empty());
+    all
+}
+
+/// Returns the text that names a paper.
+fn names(manifest: &Manifest) -> Vec<Passage> {
+    let paper = &manifest.paper;
+    let mut names = vec![
+        Passage::new("Title", &paper.title),
+        Passage::new("Authors", &paper.authors.join(", ")),
+        Passage::new("Keywords", &paper.keywords.join(", ")),
+        Passage::new("Topic", &paper.topic),
+        Passage::new("Name", &paper.slug),
+    ];
+    let arxiv = paper.links.get("arxiv");
+    names.extend(arxiv.map(|number| Passage::new("Preprint", &format!("arXiv:{number}"))));
+    names
+}
+
+/// Returns a paper's result, and each sentence of its introduction.
+fn summary(manifest: &Manifest) -> Vec<Passage> {
+    let paper = &manifest.paper;
+    let mut summary = vec![Passage::new("The paper says", &paper.says)];
+    let intro = Sentence(vec![Piece::Words(paper.intro.clone())]).sentences();
+    summary.extend(
+        intro
+            .iter()
+            .map(|sentence| without_numbers("Introduction", sentence)),
+    );
+    summary
+}
+
+/// Returns each sentence of a paper's answers.
+fn answers(manifest: &Manifest) -> Vec<Passage> {
+    let answers = manifest.paper.answers.iter().flat_map(Answers::all);
+    let sentences = answers.flat_map(|answer| &answer.says);
+    sentences
+        .map(|sentence| without_numbers("Evidence", sentence))
+        .collect()
+}
+
+/// Replaces the measured numbers of a sentence, which are not indexed, by ellipses.
+fn without_numbers(source: &str, sentence: &Sentence) -> Passage {
+    let pieces = sentence.0.iter().map(|piece| match piece {
+        Piece::Words(words) => words.as_str(),
+        Piece::Number(_) => "…",
+    });
+    Passage::new(source, &pieces.collect::<String>())
+}
+
+fn passage_terms(passages: &[Passage]) -> String {
+    let texts: Vec<&str> = passages.iter().map(|passage| &*passage.text).collect();
+    terms(&texts.join(" "))
 }
 
 /// Splits text into normalised words, which may contain hyphens.

@@ -121,6 +121,22 @@ fn search_ranks_keywords_above_claims() {
     assert_eq!(found("transformer"), []);
 }
 
+#[test]
+fn search_finds_an_arxiv_number() {
+    let mut manifest = paper();
+    manifest
+        .paper
+        .links
+        .insert("arxiv".into(), "2031.04567".into());
+    for (query, hits) in [
+        ("2031.04567", 1),
+        ("arXiv:2031.04567", 1),
+        ("2031.04568", 0),
+    ] {
+        assert_eq!(search(&[&manifest], query).len(), hits, "{query}");
+    }
+}
+
 /// Renders a manifest without documentation, whose claim has two parts with these numbers in each.
 fn minimal(looks: u32, values: &[f64]) -> Files {
     let text = format!(

@@ -3,22 +3,44 @@
 
 // ---- The papers and the list of all claims
 
-const FIRST = 25; // the number of claims that the list shows initially
-
-/** Returns a test of indexed terms for a query; mirrors `Query` in harness/report/src/search.rs. */
-function matcher(query, replacements) {
-  const normalised = replacements.reduce((text, [from, to]) => text.replaceAll(from, to), query.toLowerCase());
-  const words = normalised.split(/[^\p{Alphabetic}\p{N}-]/u).map(word => word.replace(/^-+|-+$/g, "")).filter(Boolean);
-  const stems = words.map(word => word.length > 4 ? word.replace(/(?<!s)s$/, "") : word);
-  return terms => stems.every(stem => [" ", ""].some(hyphen => terms.includes(` ${stem.replaceAll("-", hyphen)}`)));
+/** Splits text into normalised words. This and the next two functions mirror harness/report/src/search.rs. */
+function words(text, replacements) {
+  const normalised = replacements.reduce((text, [from, to]) => text.replaceAll(from, to), text.toLowerCase());
+  return normalised.split(/[^\p{Alphabetic}\p{N}-]/u).map(word => word.replace(/^-+|-+$/g, "")).filter(Boolean);
 }
 
-/** Calls `show` with a form's values and the test of its query, now and after each change. The URL keeps the values. */
+/** Indexes words, and a hyphenated one both split and joined. */
+const terms = words => words.map(word => ` ${word.replaceAll("-", " ")} ${word.replaceAll("-", "")}`).join("");
+
+class Query {
+  constructor(text, replacements) {
+    this.replacements = replacements;
+    this.isBlank = text.trim() === "";
+    this.stems = words(text, replacements).map(word => word.length > 4 ? word.replace(/(?<!s)s$/, "") : word);
+  }
+
+  static has(terms, stem) {
+    return [" ", ""].some(hyphen => terms.includes(` ${stem.replaceAll("-", hyphen)}`));
+  }
+
+  /** Tests indexed terms. A blank query matches everything, and one of only punctuation matches nothing. */
+  matches(terms) {
+    return this.isBlank || this.stems.length > 0 && this.stems.every(stem => Query.has(terms, stem));
+  }
+
+  /** Returns the stems of the query that a text contains. */
+  stemsIn(text) {
+    const indexed = terms(words(text, this.replacements));
+    return this.stems.filter(stem => Query.has(indexed, stem));
+  }
+}
+
+/** Calls `show` with a form's values and its query, now and after each change. The URL keeps the values. */
 function watch(form, show) {
   const replacements = form.dataset.replacements.split(" ").map(rule => rule.split("="));
   const update = () => {
     const asked = Object.fromEntries(new FormData(form));
-    show(asked, matcher(asked.text, replacements));
+    show(asked, new Query(asked.text, replacements));
     const query = new URLSearchParams(Object.entries(asked).filter(([, value]) => value));
     history.replaceState(null, "", `${location.pathname}?${query}${location.hash}`);
   };
@@ -35,27 +57,53 @@ function watch(form, show) {
   update();
 }
 
+/** Highlights the words of an element that match a query. */
+function highlight(element, query) {
+  for (const node of [...element.childNodes]) {
+    if (node instanceof HTMLElement) highlight(node, query);
+    if (!(node instanceof Text) || query.stemsIn(node.data).length === 0) continue;
+    node.replaceWith(...node.data.split(/([\p{Alphabetic}\p{N}–-]+)/u).map(word =>
+      query.stemsIn(word).length ? Object.assign(document.createElement("mark"), { textContent: word }) : word));
+  }
+}
+
+/** Returns a copy of a card that shows every word of the query, by adding the passages that have the missing ones. */
+function explained(card, query) {
+  const copy = card.cloneNode(true);
+  const passages = copy.querySelector("template");
+  passages.remove();
+  const shown = new Set(query.stemsIn(copy.textContent));
+  for (const passage of [...passages.content.children]) {
+    if (query.stems.every(stem => shown.has(stem))) break;
+    const added = query.stemsIn(passage.textContent).filter(stem => !shown.has(stem));
+    if (added.length) copy.append(passage);
+    for (const stem of added) shown.add(stem);
+  }
+  highlight(copy, query);
+  return copy;
+}
+
 /** Searches the start page's papers, and ranks them like `search` in harness/report/src/search.rs. */
 function searchPapers(form) {
   const cards = [...document.querySelectorAll(".topic li")];
   const results = document.querySelector(".found");
   const [count, link] = form.querySelector(".count").children;
 
-  watch(form, ({ text }, matches) => {
+  watch(form, ({ text }, query) => {
     const ranked = cards.map(card => ({
       card,
-      isNamed: matches(card.dataset.names),
-      isSummarised: matches(card.dataset.terms),
-      claims: card.dataset.claims.split("|").filter(terms => terms && matches(terms)).length,
+      isNamed: query.matches(card.dataset.names),
+      isSummarised: query.matches(card.dataset.terms),
+      claims: card.dataset.claims.split("|").filter(terms => terms && query.matches(terms)).length,
     }));
     ranked.sort((a, b) => b.isNamed - a.isNamed || b.isSummarised - a.isSummarised || b.claims - a.claims);
     const found = ranked.filter(paper => paper.isSummarised || paper.claims);
     const claims = found.reduce((sum, paper) => sum + paper.claims, 0);
 
-    const isSearch = text.trim() !== "";
+    const isSearch = !query.isBlank;
     document.body.classList.toggle("searched", isSearch);
     results.hidden = !isSearch;
-    results.firstChild.replaceChildren(...(isSearch ? found : []).map(paper => paper.card.cloneNode(true)));
+    results.firstChild.replaceChildren(...(isSearch ? found : []).map(paper => explained(paper.card, query)));
     count.textContent = `${found.length} of ${cards.length} papers.`;
     link.hidden = claims === 0;
     link.textContent = `List ${claims} ${isSearch ? "matching " : ""}${claims === 1 ? "claim" : "claims"}`;
@@ -65,47 +113,40 @@ function searchPapers(form) {
   document.getElementById(location.hash.slice(1))?.scrollIntoView();
 }
 
+/** Filters and sorts the list of claims. Every match is shown, so the URL holds the whole state of the page. */
 function filterClaims(form, list) {
   const rows = [...list.children];
-  const more = document.querySelector(".more");
-  let found;
 
-  const fits = (row, asked, matches) => {
+  const fits = (row, asked, query) => {
     const verdicts = [...row.querySelectorAll("[data-verdict]")].map(verdict => verdict.dataset);
-    return matches(row.dataset.terms)
+    return query.matches(row.dataset.terms)
       && (!asked.paper || row.dataset.paper === asked.paper)
       && (!asked.kind || row.dataset.kind === asked.kind)
       && (!asked.basis || row.dataset.basis.split(" ").includes(asked.basis))
       && (!asked.differs || "differs" in row.dataset)
-      && verdicts.some(own => (!asked.size || own.size === asked.size)
+      && verdicts.some(own => (asked.size ? own.size === asked.size : !("deferred" in own))
         && (!asked.verdict || own.verdict === asked.verdict)
         && (!asked.fragile || "fragile" in own));
   };
-  const showFirst = limit => {
-    const shown = new Set(found.slice(0, limit));
-    for (const row of rows) row.hidden = !shown.has(row);
-    more.hidden = shown.size === found.length;
-  };
 
-  more.addEventListener("click", () => showFirst(Infinity));
-  watch(form, (asked, matches) => {
+  watch(form, (asked, query) => {
     // The sort is stable, so failed claims stay first within a paper or a kind.
     const sortKey = row => asked.order ? row.dataset[asked.order] : "";
     const sorted = [...rows].sort((a, b) => (sortKey(a) > sortKey(b)) - (sortKey(a) < sortKey(b)));
-    list.append(...sorted);
-    found = sorted.filter(row => fits(row, asked, matches));
-    showFirst(FIRST);
+    if (sorted.some((row, index) => row !== list.children[index])) list.append(...sorted);
+    for (const row of rows) row.hidden = !fits(row, asked, query);
     for (const verdict of list.querySelectorAll("[data-verdict]")) {
       verdict.hidden = Boolean(asked.size) && verdict.dataset.size !== asked.size;
     }
-    form.querySelector(".count").textContent = `${found.length} of ${rows.length} claims.`;
-    more.textContent = `Show all ${found.length}`;
+    form.querySelector(".count").textContent = `${rows.filter(row => !row.hidden).length} of ${rows.length} claims.`;
   });
 }
 
 // ---- Interactive charts
 
-const STYLE = `.chart{font:14px Helvetica,Arial,sans-serif;color:#1f2328}.chart text{fill:currentColor}
+const FONT = "14px Helvetica,Arial,sans-serif";
+const LINE_HEIGHT = 16;
+const STYLE = `.chart{font:${FONT};color:#1f2328}.chart text{fill:currentColor}
 .c0{color:#0072b2}.c1{color:#c04a00}.c2{color:#007d5b}.c3{color:#b04a8c}.c4{color:#9a6b00}.c5{color:#2b7fb8}.c6{color:#857500}.c7{color:#444}
 .chart .grid{stroke:#8884;fill:none}.chart .curve{fill:none;stroke:currentColor;stroke-width:2}
 .chart .law{stroke-dasharray:6 4;stroke-width:1.6}.chart .spread{fill:currentColor;fill-opacity:.15}
@@ -150,12 +191,25 @@ function range(values, log) {
   return log ? [low / free, high * free] : [low - free, high + free];
 }
 
+const ruler = Object.assign(document.createElement("canvas").getContext("2d"), { font: FONT });
+
+/** Returns the width of the widest of these labels. */
+const widest = labels => Math.ceil(Math.max(0, ...labels.map(label => ruler.measureText(label).width)));
+
+/** Breaks a label into lines of at most this width. */
+function wrapped(label, width) {
+  const lines = [];
+  for (const word of label.split(" ")) {
+    if (lines.length && widest([`${lines.at(-1)} ${word}`]) <= width) lines.push(`${lines.pop()} ${word}`);
+    else lines.push(word);
+  }
+  return lines;
+}
+
 let drawings = 0;
 
 /** Draws the selected series. Returns the SVG text, and the position and label of each point. */
 function draw(layers, chosen, width) {
-  const height = Math.min(420, Math.max(280, width * 0.6));
-  const [left, right, top, bottom] = [68, width - (layers[0].plot.x_names ? 24 : 12), 26, height - 46];
   const { is_scattered: scattered, x_label, y_label, x_names } = layers[0].plot;
   const xText = value => x_names ? x_names[value] : short(value);
   const curves = layers.flatMap(({ plot, size }, layer) => {
@@ -173,6 +227,15 @@ function draw(layers, chosen, width) {
   const counted = curves.filter(curve => curve.overlay === null || scattered);
   const xs = range(counted.flatMap(curve => curve.points.map(([x]) => x)), chosen.xLog);
   const ys = range(counted.flatMap(curve => curve.points.map(([, y]) => y)), chosen.yLog);
+
+  // The margins leave room for the labels.
+  const [xTicks, yTicks] = [ticks(xs, chosen.xLog), ticks(ys, chosen.yLog)];
+  const left = Math.max(48, widest(yTicks.map(short)) + 8);
+  const right = width - Math.max(12, widest(x_names?.slice(-1) ?? xTicks.map(short)) / 2);
+  const [xLines, yLines] = [x_label, y_label].map(label => wrapped(label, right - left));
+  const top = 10 + LINE_HEIGHT * yLines.length;
+  const bottom = top + Math.min(348, Math.max(208, width * 0.6 - 72));
+  const height = bottom + 30 + LINE_HEIGHT * xLines.length;
   const scale = ([low, high], log, from, to) => {
     const at = log ? Math.log : value => value;
     return value => from + (to - from) * (at(value) - at(low)) / (at(high) - at(low));
@@ -185,13 +248,14 @@ function draw(layers, chosen, width) {
   // Named positions are labelled from the last one backwards, as many as fit.
   const stride = Math.ceil(70 * x_names?.length / (right - left));
   const named = x_names?.map((_, index) => index).filter(index => (x_names.length - 1 - index) % stride === 0 && index >= xs[0]);
-  for (const value of named ?? ticks(xs, chosen.xLog)) {
+  for (const value of named ?? xTicks) {
     parts.push(`<path class="grid" d="M${x(value).toFixed(1)} ${top}V${bottom}"/><text x="${x(value).toFixed(1)}" y="${bottom + 18}" text-anchor="middle">${escaped(xText(value))}</text>`);
   }
-  for (const value of ticks(ys, chosen.yLog)) {
+  for (const value of yTicks) {
     parts.push(`<path class="grid" d="M${left} ${y(value).toFixed(1)}H${right}"/><text x="${left - 6}" y="${(y(value) + 5).toFixed(1)}" text-anchor="end">${short(value)}</text>`);
   }
-  parts.push(`<text x="${left}" y="14">${escaped(y_label)}</text><text x="${(left + right) / 2}" y="${height - 6}" text-anchor="middle">${escaped(x_label)}</text>`);
+  parts.push(...yLines.map((line, index) => `<text x="${left}" y="${14 + LINE_HEIGHT * index}">${escaped(line)}</text>`));
+  parts.push(...xLines.map((line, index) => `<text x="${(left + right) / 2}" y="${bottom + 40 + LINE_HEIGHT * index}" text-anchor="middle">${escaped(line)}</text>`));
   parts.push(`<clipPath id="chartFrame${++drawings}"><path d="M${left} ${top - 5}H${right + 5}V${bottom + 5}H${left}Z"/></clipPath><g clip-path="url(#chartFrame${drawings})">`);
   for (const curve of curves) {
     const line = curve.points.map(([x, y]) => coordinates(x, y)).join("L");
@@ -271,7 +335,7 @@ function explore(details) {
     chart.innerHTML = drawn.svg;
     dots = drawn.dots;
     here = undefined;
-    output.textContent = dots.length ? "Point at the chart, or use the arrow keys on it, to read values." : "Nothing to show with this choice.";
+    output.textContent = dots.length ? "Point at or tap the chart, or use the arrow keys on it, to read values." : "Nothing to show with this choice.";
   };
   const nearest = (x, y, among) => among.reduce((best, dot) => {
     const distance = Math.hypot(dot.x - x, dot.y - y);
@@ -296,10 +360,13 @@ function explore(details) {
     link.click();
     URL.revokeObjectURL(link.href);
   });
-  chart.addEventListener("pointermove", event => {
-    const frame = chart.querySelector("svg").getBoundingClientRect();
-    point(nearest(event.clientX - frame.left, event.clientY - frame.top, dots));
-  });
+  // A tap does not move the pointer.
+  for (const type of ["pointermove", "pointerdown"]) {
+    chart.addEventListener(type, event => {
+      const at = new DOMPoint(event.clientX, event.clientY).matrixTransform(chart.firstChild.getScreenCTM().inverse());
+      point(nearest(at.x, at.y, dots));
+    });
+  }
   chart.addEventListener("keydown", event => {
     const step = { ArrowRight: 1, ArrowLeft: -1 }[event.key];
     const turn = { ArrowDown: 1, ArrowUp: -1 }[event.key];
@@ -314,6 +381,57 @@ function explore(details) {
   show();
 }
 
+// ---- Formulas
+
+/** An equation that would have to shrink further is broken into lines. */
+const SMALLEST_ZOOM = 0.85;
+/** The operators before which a line may break, in order of preference. */
+const BREAKS = ["⟶⟹", "=≈∝<>≤≥≲≳", "+−"];
+
+/** Returns the operator outside all brackets before which an equation is best broken, if there is one. */
+function breakPoint(math) {
+  const boxes = new Map([...math.children].map(child => [child, child.getBoundingClientRect()]));
+  const start = boxes.get(math.firstElementChild).left;
+  const middle = (start + boxes.get(math.lastElementChild).right) / 2;
+  const count = (child, brackets) => child.textContent.match(brackets)?.length ?? 0;
+
+  const operators = [];
+  let depth = 0;
+  for (const child of [...math.children]) {
+    // The first operator of a continued line is no place for another break.
+    if (depth === 0 && child.localName === "mo" && boxes.get(child).left > start + 8) operators.push(child);
+    depth += count(child, /[([⟨]/g) - count(child, /[)\]⟩]/g);
+  }
+  const distance = operator => Math.abs(boxes.get(operator).left - middle);
+  operators.sort((a, b) => distance(a) - distance(b));
+  return BREAKS.flatMap(signs => operators.filter(operator => signs.includes(operator.textContent)))[0];
+}
+
+/** Fits an equation to the page, because browsers do not wrap one. */
+function fit(math) {
+  const ratio = math.parentElement.clientWidth / math.scrollWidth;
+  const operator = ratio < SMALLEST_ZOOM && breakPoint(math);
+  if (operator) {
+    const children = [...math.children];
+    const rest = math.cloneNode();
+    // The empty identifier keeps the spacing of a binary operator.
+    rest.append(document.createElementNS(math.namespaceURI, "mi"), ...children.slice(children.indexOf(operator)));
+    math.after(rest);
+    [math, rest].forEach(fit);
+  } else if (ratio < 1) {
+    math.style.zoom = 0.97 * ratio;
+  }
+}
+
+const formulas = [...document.querySelectorAll(".formula")].map(formula => ({ formula, html: formula.innerHTML }));
+
+function fitFormulas() {
+  for (const { formula, html } of formulas) {
+    formula.innerHTML = html;
+    [...formula.children].forEach(fit);
+  }
+}
+
 // ---- Start
 
 const filters = document.querySelector(".filters");
@@ -322,14 +440,6 @@ if (claimList) filterClaims(filters, claimList);
 else if (filters) searchPapers(filters);
 for (const details of document.querySelectorAll("details.numbers")) {
   details.addEventListener("toggle", () => explore(details), { once: true });
-}
-/** Shrinks each equation that is wider than the page. */
-function fitFormulas() {
-  for (const math of document.querySelectorAll(".formula math")) {
-    math.style.zoom = "";
-    const ratio = math.parentElement.clientWidth / math.scrollWidth;
-    if (ratio < 1) math.style.zoom = 0.97 * ratio;
-  }
 }
 addEventListener("load", () => document.fonts.ready.then(fitFormulas));
 addEventListener("resize", fitFormulas);

@@ -6,8 +6,8 @@ use anyhow::Result;
 use harness_core::Size;
 use harness_core::claims::{Basis, Claim, Kind, Verdict};
 use harness_report::{
-    IndexEntry, OtherSeeds, Results, claim_terms, kind_word, seen as describe_measurement,
-    statement, symbol, verdict_word,
+    IndexEntry, OtherSeeds, Results, SecondRun, claim_terms, kind_word,
+    seen as describe_measurement, statement, symbol, verdict_word,
 };
 use minijinja::Environment;
 use minijinja::value::Serde;
@@ -34,7 +34,7 @@ struct ListView<'a> {
     bases: Vec<FilterOption>,
 }
 
-/// A claim with its verdict at each size.
+/// A claim with its verdict in each run.
 #[derive(Debug, Serialize)]
 pub(crate) struct ClaimRow<'a> {
     paper: &'a str,
@@ -52,25 +52,26 @@ pub(crate) struct ClaimRow<'a> {
     kind: &'static str,
     kind_word: &'static str,
     basis: Vec<&'static str>,
-    verdicts: Vec<SizeVerdict>,
-    /// Whether the sizes disagree.
+    verdicts: Vec<RunVerdict>,
+    /// Whether the sizes disagree. A smaller size that does not test the claim has no opinion.
     differs: bool,
     /// Whether it is withdrawn or superseded, its worst verdict and its kind, for sorting.
     #[serde(skip)]
     rank: (bool, Option<usize>, Kind),
 }
 
-/// A verdict at one size.
+/// A verdict in one run: the report of a size, or the second run at full size.
 #[derive(Debug, Serialize)]
-struct SizeVerdict {
+struct RunVerdict {
     size: &'static str,
     size_word: &'static str,
+    is_second_run: bool,
+    /// Whether this size leaves the claim to a larger one. Its verdict then counts only if the reader selects the size.
+    is_deferred: bool,
     verdict: &'static str,
     /// The verdict in a word that fits the kind of claim, and its sign as HTML.
     word: &'static str,
     mark: String,
-    /// The verdict of the second run in such a word, if it differs.
-    second: Option<&'static str>,
     /// How many other seeds give another verdict at this size, if more than 1 of 20 do.
     flips: Option<String>,
     /// The deciding measurement, as HTML; empty if the claim was reproduced.
@@ -140,15 +141,20 @@ impl<'a> ClaimRow<'a> {
     /// Returns `None` if the paper has no report.
     pub(crate) fn new(paper: &IndexEntry<'a>, claim: &'a Claim) -> Option<Self> {
         let manifest = paper.manifest;
-        let (largest, _) = paper.results.last_key_value()?;
-        let verdicts: Vec<SizeVerdict> = paper
+        let (&largest, largest_results) = paper.results.last_key_value()?;
+        let mut verdicts: Vec<RunVerdict> = paper
             .results
             .values()
-            .map(|results| SizeVerdict::new(results, claim))
+            .map(|results| RunVerdict::of_report(results, claim, largest))
             .collect();
+        let differs = counted(&verdicts).len() > 1;
+
+        let second = largest_results.differing_second_run(claim);
+        verdicts.extend(second.map(|run| RunVerdict::of_second_run(claim, &run)));
+        let counted = counted(&verdicts);
         let worst = WORST_FIRST
             .iter()
-            .position(|verdict| verdicts.iter().any(|entry| entry.verdict == verdict.name()));
+            .position(|verdict| counted.contains(verdict.name()));
 
         let is_withdrawn = claim.withdrawn.is_some();
         let successor = claim
@@ -170,37 +176,55 @@ impl<'a> ClaimRow<'a> {
             kind: claim.kind.name(),
             kind_word: kind_word(claim.kind),
             basis: claim.basis.iter().map(|basis| basis.name()).collect(),
-            differs: verdicts
-                .iter()
-                .any(|entry| entry.verdict != verdicts[0].verdict),
+            differs,
             verdicts,
         })
     }
 }
 
-impl SizeVerdict {
-    fn new(results: &Results<'_>, claim: &Claim) -> Self {
-        let (size, finding) = (results.size, results.finding(&claim.id));
-        let verdict = finding.map_or(Verdict::Untested, |finding| finding.verdict);
-        let seeds = finding
-            .and_then(|finding| finding.under_other_seeds)
-            .filter(|seeds| seeds.size == size && seeds.is_fragile());
-        let second = results.evidence.second_verdict(&claim.id);
-        let second = second.filter(|second| size == Size::Paper && *second != verdict);
+/// Returns the distinct verdicts of the runs that do not leave a claim to a larger size.
+fn counted(runs: &[RunVerdict]) -> BTreeSet<&'static str> {
+    let runs = runs.iter().filter(|run| !run.is_deferred);
+    runs.map(|run| run.verdict).collect()
+}
+
+impl RunVerdict {
+    /// Creates a verdict of a first run. `seen` is the deciding measurement in Markdown.
+    fn new(size: Size, claim: &Claim, verdict: Verdict, seen: &str) -> Self {
         Self {
-            second: second.map(|second| verdict_word(claim.kind, second)),
             size: size.name(),
             size_word: size.word(),
+            is_second_run: false,
+            is_deferred: false,
             verdict: verdict.name(),
             word: verdict_word(claim.kind, verdict),
             mark: marks::icon(symbol(claim.kind, verdict)),
-            flips: seeds.map(|OtherSeeds { flips, seeds, .. }| format!("{flips} of {seeds}")),
-            seen: match finding {
-                Some(finding) if verdict != Verdict::Reproduced => {
-                    markdown::line(&describe_measurement(results.manifest, claim, finding))
-                }
-                _ => String::new(),
+            flips: None,
+            seen: match verdict {
+                Verdict::Reproduced => String::new(),
+                _ => markdown::line(seen),
             },
+        }
+    }
+
+    fn of_report(results: &Results<'_>, claim: &Claim, largest: Size) -> Self {
+        let (size, finding) = (results.size, results.finding(&claim.id));
+        let verdict = finding.map_or(Verdict::Untested, |finding| finding.verdict);
+        let seen = finding.map(|finding| describe_measurement(results.manifest, claim, finding));
+        let seeds = finding
+            .and_then(|finding| finding.under_other_seeds)
+            .filter(|seeds| seeds.size == size && seeds.is_fragile());
+        Self {
+            is_deferred: verdict == Verdict::Untested && size != largest,
+            flips: seeds.map(|OtherSeeds { flips, seeds, .. }| format!("{flips} of {seeds}")),
+            ..Self::new(size, claim, verdict, &seen.unwrap_or_default())
+        }
+    }
+
+    fn of_second_run(claim: &Claim, run: &SecondRun) -> Self {
+        Self {
+            is_second_run: true,
+            ..Self::new(Size::Paper, claim, run.verdict, &run.seen)
         }
     }
 }

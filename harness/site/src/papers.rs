@@ -7,7 +7,9 @@ use std::path::Path;
 use anyhow::Result;
 use harness_core::Size;
 use harness_core::manifest::Manifest;
-use harness_report::{IndexEntry, card_result, claim_terms, name_terms, paper_terms, topics};
+use harness_report::{
+    IndexEntry, card_result, claim_terms, name_terms, paper_terms, passages, topics,
+};
 use minijinja::Environment;
 use minijinja::value::Serde;
 use serde::Serialize;
@@ -61,6 +63,8 @@ struct Card {
     name_terms: String,
     terms: String,
     claim_terms: Vec<String>,
+    /// The source and the text of each indexed passage, which a search shows if the card lacks a word.
+    passages: Vec<(String, String)>,
 }
 
 impl Card {
@@ -88,6 +92,10 @@ impl Card {
             name_terms: name_terms(manifest),
             terms: paper_terms(manifest),
             claim_terms: claims.map(|claim| claim_terms(manifest, claim)).collect(),
+            passages: passages(manifest)
+                .into_iter()
+                .map(|passage| (passage.source, markdown::line(&passage.text)))
+                .collect(),
         })
     }
 }

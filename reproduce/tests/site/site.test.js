@@ -44,27 +44,85 @@ const found = async page => Number((await page.locator(".count").textContent()).
 /** The slugs of the visible cards, in order. */
 const shownPapers = page => page.locator(".cards li:visible").evaluateAll(list => list.map(card => card.dataset.paper));
 
-test("a filtered list of claims shows every one of them on request", async () => {
+/** The visible claims in order, as in `d-ladmm D7`, after checking that the page counts exactly those. */
+async function shownClaims(page) {
+  await page.locator(".filters").waitFor();
+  const claims = await page.locator(".claims > li:visible").evaluateAll(rows =>
+    rows.map(row => `${row.dataset.paper} ${row.querySelector("strong").textContent}`));
+  assert.equal(await found(page), claims.length);
+  return claims;
+}
+
+test("a filtered list shows every claim that it counts, with the standing failures first", async () => {
   const page = await open(PAPER);
   await page.getByRole("navigation").getByRole("link", { name: "Claims" }).click();
+  assert.equal((await shownClaims(page)).length, await page.locator(".claims > li").count());
   await page.getByLabel("Verdict").selectOption("not reproduced");
   const rows = page.locator(".claims > li:visible");
   const failed = await page.locator(".claims > li:has([data-verdict='not reproduced'])").count();
   assert.ok(failed > 25, `${failed} claims failed`);
-  assert.equal(await found(page), failed);
-  assert.equal(await rows.count(), 25);
+  assert.equal((await shownClaims(page)).length, failed);
   const [filters, first] = await tops(page, [".filters", ".claims > li:visible"]);
   assert.ok(filters < first && first < DESK.height, "the filters and the list share a screen");
-
-  await page.getByRole("button", { name: `Show all ${failed}` }).click();
-  assert.equal(await rows.count(), failed);
-  assert.equal(await page.locator(".more").isVisible(), false);
 
   const texts = await rows.allTextContents();
   assert.ok(texts.some(text => /d-ladmm[^]*D7 Withdrawn\./.test(text)));
   assert.ok(texts.some(text => /sparsified-sgd[^]*N9 Superseded by R4\./.test(text)));
   const isReplaced = texts.map(text => /Withdrawn\.|Superseded by/.test(text));
   assert.deepEqual(isReplaced, [...isReplaced].sort(), "the standing failures come first");
+});
+
+test("sorting, Back and a reload keep the filtered list and the reader's place", async () => {
+  const page = await open(CLAIMS, { viewport: PHONE });
+  await page.getByLabel("Verdict").selectOption("not reproduced");
+  const failed = await shownClaims(page);
+  await page.getByLabel("Sorted by").selectOption("paper");
+  const sorted = await shownClaims(page);
+  assert.notDeepEqual(sorted, failed);
+  assert.deepEqual([...sorted].sort(), [...failed].sort());
+
+  const last = page.locator(".claims > li:visible a:has(strong)").last();
+  await last.click();
+  await page.waitForURL(/\/claims\//);
+  await page.goBack();
+  assert.deepEqual(await shownClaims(page), sorted);
+  const { y } = await last.boundingBox();
+  assert.ok(y >= 0 && y < PHONE.height, `the claim that was opened is at ${y} px`);
+  await page.reload();
+  assert.deepEqual(await shownClaims(page), sorted);
+  assert.equal(await page.getByLabel("Verdict").inputValue(), "not reproduced");
+});
+
+test("a failure in the second run is in the filter and in what did not hold", async () => {
+  const page = await open(CLAIMS);
+  await page.getByLabel("Verdict").selectOption("not reproduced");
+  const failed = await shownClaims(page);
+  const table = await open("reports/claims.html");
+  for (const claim of ["resnet-scaling C29", "co3-compression C10"]) {
+    assert.ok(failed.includes(claim), claim);
+    const row = page.locator(".claims > li:visible").nth(failed.indexOf(claim));
+    assert.match(await row.textContent(), /not reproduced at size full in the second run[^]*Measured: /);
+    const item = table.locator("#what-did-not-hold ~ ul > li", { hasText: claim });
+    assert.equal(await item.locator(".sign").first().textContent(), "not reproduced");
+    assert.match(await item.textContent(), /First run: inconclusive\.[^]*Second run: not reproduced\. Measured: /);
+  }
+});
+
+test("a claim that runs only at full size is not untested, and its sizes do not disagree", async () => {
+  const page = await open(CLAIMS);
+  const verdicts = () => page.locator(".claims > li:visible").evaluateAll(rows => rows.map(row =>
+    ["quick", "paper"].map(size => row.querySelector(`[data-size=${size}]`).dataset.verdict)));
+  const all = await verdicts();
+  const count = async () => (await shownClaims(page)).length;
+
+  await page.getByLabel("sizes disagree").check();
+  assert.equal(await count(), all.filter(([quick, full]) => quick !== "untested" && quick !== full).length);
+  await page.getByLabel("sizes disagree").uncheck();
+  await page.getByLabel("Verdict").selectOption("untested");
+  const untested = await count();
+  assert.equal(untested, all.filter(([, full]) => full === "untested").length);
+  await page.getByLabel("At size").selectOption("quick");
+  assert.ok(await count() > untested);
 });
 
 test("claims are searched and filtered, and the address keeps the choice", async () => {
@@ -82,8 +140,9 @@ test("claims are searched and filtered, and the address keeps the choice", async
   await page.getByLabel("At size").selectOption("paper");
   const failed = await found(page);
   assert.ok(failed > 0 && failed < all, `${failed} of ${all}`);
-  const verdicts = await page.locator(".claims [data-verdict]:visible").evaluateAll(list => list.map(own => own.dataset));
-  assert.ok(verdicts.every(own => own.verdict === "not reproduced" && own.size === "paper"));
+  const verdicts = await page.locator(".claims [data-verdict]:visible").evaluateAll(list => list.map(own => ({ ...own.dataset })));
+  assert.ok(verdicts.every(own => own.size === "paper"));
+  assert.equal(verdicts.filter(own => own.verdict === "not reproduced").length, failed);
   await page.reload();
   assert.equal(await found(page), failed);
   await page.getByLabel("Sorted by").selectOption("paper");
@@ -109,12 +168,35 @@ test("papers are found by keyword, author and claim, in either spelling", async 
   const page = await open(FRONT);
   for (const [slug, queries] of [
     ["sparsified-sgd", ["communication", "top-k", "error feedback", "quantization", "quantisation", "Alistarh", "sparse text TopK"]],
+    ["sparsified-sgd", ["1809.10505", "arXiv:1809.10505"]],
     ["adagrad-norm", ["learning rate", "parameter-free"]],
   ]) {
     for (const query of queries) {
       await page.getByRole("searchbox").fill(query);
       const shown = await shownPapers(page);
       assert.ok(shown.includes(slug) && !shown.includes("gnn-scm"), `${query}: ${shown}`);
+    }
+  }
+});
+
+test("punctuation alone finds nothing", async () => {
+  for (const path of [FRONT, CLAIMS]) {
+    const page = await open(path);
+    await page.getByRole("searchbox").fill("???");
+    assert.equal(await found(page), 0);
+    assert.equal(await page.locator(".cards li:visible, .claims > li:visible").count(), 0);
+  }
+});
+
+test("every card that a search finds shows why it matches", async () => {
+  const page = await open(FRONT);
+  for (const [query, patterns] of [["momentum", [/momentum/i]], ["Alistarh quantization", [/Alistarh/, /quanti[sz]ation/i]]]) {
+    await page.getByRole("searchbox").fill(query);
+    const cards = await page.locator(".cards li:visible").all();
+    assert.ok(cards.length > 0, query);
+    for (const card of cards) {
+      const marked = await card.locator("mark:visible").allTextContents();
+      for (const pattern of patterns) assert.match(marked.join(" "), pattern);
     }
   }
 });
@@ -168,6 +250,14 @@ test("a claim's numbers: methods, scales, values, the other size, a file", async
   assert.equal(download.suggestedFilename(), "C1-view.svg");
   const csv = await view.getByRole("link", { name: "CSV" }).getAttribute("href");
   assert.match(readFileSync(join(SITE, dirname(CLAIM), csv), "utf8"), /^claim,.*\nC1,/);
+});
+
+test("a tap on a chart shows a value", async () => {
+  const page = await open(PAPER, { viewport: PHONE, hasTouch: true });
+  const view = page.locator("details.numbers").first();
+  await view.locator("summary").tap();
+  await view.locator("svg.chart").tap();
+  assert.match(await view.locator("output").textContent(), /: [−\d.]+.* at /);
 });
 
 test("pages fit a phone and a desk, light and dark", async () => {
@@ -249,7 +339,7 @@ test("every paper's page leads to the source of its algorithm", async () => {
   }
 });
 
-test("nothing is cut off on a phone", async () => {
+test("nothing is cut off or too small to read on a phone", async () => {
   const summaries = await papers(await open(FRONT));
   const races = ["compression", "decentralised", "networks", "optimisers"].map(race => `reports/paper/${race}/index.html`);
   const evidence = summaries.map(path => path.replace("index.html", "evidence.html"));
@@ -261,8 +351,22 @@ test("nothing is cut off on a phone", async () => {
     const found = await page.evaluate(async () => {
       for (const details of document.querySelectorAll("details:not(.numbers)")) details.open = true;
       await document.fonts.ready;
-      const boxes = [...document.querySelectorAll("html, pre, .wide, .formula")];
-      return boxes.filter(box => box.scrollWidth > box.clientWidth + 1).map(box => box.textContent.trim().slice(0, 40));
+      await Promise.all([...document.querySelectorAll("details.numbers")].map(details => new Promise(resolve => {
+        details.addEventListener("toggle", resolve);
+        details.open = true;
+      })));
+
+      const all = selector => [...document.querySelectorAll(selector)];
+      const isOutside = label => {
+        const [own, chart] = [label, label.ownerSVGElement].map(element => element.getBoundingClientRect());
+        return own.left < chart.left - 1 || own.right > chart.right + 1;
+      };
+      return [
+        ...all("html, pre, .wide, .formula").filter(box => box.scrollWidth > box.clientWidth + 1),
+        ...all(".chart text").filter(isOutside),
+        // Two thirds of a formula's font size are 12 pixels.
+        ...all(".formula math").filter(math => Number(math.style.zoom || 1) < 2 / 3),
+      ].map(element => element.textContent.trim().slice(0, 40));
     });
     cut.push(...found.map(text => `${path}: ${text}`));
   }
@@ -296,9 +400,11 @@ test("without scripts everything can be read", async () => {
   await page.goto(pathToFileURL(join(SITE, FRONT)).href);
   assert.ok(await page.locator(".cards li:visible").count() > 10);
   await page.getByRole("navigation").getByRole("link", { name: "Claims" }).click();
+  await page.waitForURL(/site-claims/);
   assert.ok(await page.locator(".claims > li:visible").count() > 100);
   assert.equal(await page.locator(".filters").isVisible(), false);
   await page.locator(".claims a[href*='/claims/']").first().click();
+  await page.waitForURL(/\/claims\//);
   assert.ok(await page.locator("main img").first().isVisible());
   await context.close();
 });

@@ -1,4 +1,4 @@
-"""The named runs, templates, examples and `--json` output of release 0.13.0."""
+"""The named runs, templates, examples and `--json` output of releases 0.13.0 and 0.14.0."""
 
 import json
 import shlex
@@ -10,14 +10,21 @@ from released import accept_grid_edge, assert_has_keys, assert_stored_runs_work,
 
 pytestmark = pytest.mark.usefixtures("fast_start")
 
-# Today's manifests lack the experiment of the first run, a method of the second, and an axis of the third.
+# Today's manifests lack the experiment of the first of these runs of 0.13.0, a method of the second, and an axis of the third.
 ORPHANS = ["all-tuned", "journal", "mine"]
+# The named runs of each release, apart from those that all have.
+RUNS = {"7228191b7": ORPHANS, "177e0c11d": ["tuned", "mine"]}
 PROJECTS = {"halving": "halving", "imported": "imported", "script": "script", "study": "examples/study"}
 
 
+@pytest.fixture(params=RUNS)
+def revision(request):
+    return request.param
+
+
 @pytest.fixture(autouse=True)
-def disk(empty_folder, tmp_path, monkeypatch):
-    return enter_copy("7228191b7", tmp_path, monkeypatch)
+def disk(revision, empty_folder, tmp_path, monkeypatch):
+    return enter_copy(revision, tmp_path, monkeypatch)
 
 
 def smoke():
@@ -30,12 +37,12 @@ def assert_keeps_json(stored, line):
     return old, new
 
 
-def test_stored_runs_open_compare_and_export_without_running_and_survive_cleaning(disk):
-    assert_stored_runs_work(disk, [*ORPHANS, "densities", "lion", "signs", "gossip"])
+def test_stored_runs_open_compare_and_export_without_running_and_survive_cleaning(revision, disk):
+    assert_stored_runs_work(disk, [*RUNS[revision], "densities", "lion", "signs", "gossip"])
 
 
-@pytest.mark.parametrize("name", ORPHANS)
-def test_a_run_of_deleted_settings_exports_the_same_numbers(name):
+@pytest.mark.parametrize(("revision", "name"), [(revision, name) for revision in RUNS for name in RUNS[revision]])
+def test_a_named_run_exports_the_same_numbers(name):
     succeed(f"export {name} now --format csv")
     for table in ["cells.csv", "values.csv"]:
         old, new = rows(f"exported-{name}/{table}"), rows(f"now/{table}")
@@ -50,8 +57,8 @@ def test_the_latex_leaderboard_has_the_stored_scores():
 
 
 @pytest.mark.parametrize("name", PROJECTS)
-def test_a_project_keeps_its_verdicts(name):
-    if name in ["imported", "study"]:
+def test_a_project_keeps_its_verdicts(revision, name):
+    if revision == "7228191b7" and name in ["imported", "study"]:
         accept_grid_edge(PROJECTS[name])
     old, new = assert_keeps_json(f"run-{name}", f"--root {PROJECTS[name]} run")
     [before], [after] = ([claim["verdict"] for claim in run["papers"][0]["claims"]] for run in (old, new))

@@ -9,7 +9,7 @@ from released import RELEASED, check, commit, edited, enter_copy, succeed
 
 # Variants, which are in `scratch`, and exports are left out: `verify` reads only a project's own reports.
 # One report of 0.12.0 is stored without its `claims.json`, and is left out too. So is the Python example,
-# which multiplies matrices with NumPy, and which version 0.13.0 does not verify either.
+# which multiplies matrices with NumPy, and which versions 0.13.0 and 0.14.0 do not verify either.
 REPORTS = sorted(
     str(claims.parent.relative_to(RELEASED))
     for size in ["quick", "paper"]

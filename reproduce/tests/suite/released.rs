@@ -8,7 +8,7 @@ use std::process::Command;
 
 use harness_testkit::tempfile::{TempDir, tempdir};
 
-use crate::world::{World, assert_same_files, files, json};
+use crate::world::{World, assert_same_files, files, json, repository};
 
 /// Unpacks the files of a release's user into a folder.
 fn unpack(version: &str, folder: &Path) {
@@ -63,13 +63,13 @@ fn variants_of_an_earlier_release_stay_until_they_have_run_again() {
     );
 }
 
-/// The working folder and cache of someone who had installed release 0.1b.
+/// The working folder and cache of someone who had installed an earlier release.
 struct Upgraded(TempDir);
 
 impl Upgraded {
-    fn new() -> Self {
+    fn of(version: &str) -> Self {
         let folder = tempdir().expect("a temporary folder");
-        unpack("0.1b", folder.path());
+        unpack(version, folder.path());
         Self(folder)
     }
 
@@ -101,7 +101,7 @@ impl Upgraded {
 
 #[test]
 fn old_variants_are_exported_without_a_run() {
-    let user = Upgraded::new();
+    let user = Upgraded::of("0.1b");
     let segments = || files(&user.path("cache/reproduce/runs/segments"));
     let before = segments();
     user.succeed("export steps --format csv now");
@@ -131,7 +131,7 @@ fn old_variants_are_exported_without_a_run() {
 
 #[test]
 fn old_variants_open_and_stay_until_they_have_run_again() {
-    let user = Upgraded::new();
+    let user = Upgraded::of("0.1b");
     assert!(user.succeed("open steps").contains("variant-steps"));
     assert!(
         user.succeed("compare mine mine")
@@ -155,4 +155,32 @@ fn old_variants_open_and_stay_until_they_have_run_again() {
         user.succeed("export steps again")
             .contains("wrote 56 cells")
     );
+}
+
+#[test]
+fn a_tuned_run_and_a_race_export_their_stored_values() {
+    let user = Upgraded::of("0.14.0");
+    let segments = || files(&user.path("cache/reproduce/runs/segments"));
+    let before = segments();
+    for name in ["tuned", "lion"] {
+        user.succeed(&format!("export {name} --format csv now-{name}"));
+        let [old, new] =
+            ["exported", "now"].map(|it| user.read(&format!("work/{it}-{name}/values.csv")));
+        assert_eq!(old.lines().count(), new.lines().count(), "{name}");
+        let mut lines = old.lines().zip(new.lines());
+        assert!(
+            lines.all(|(old, new)| format!("{new},").starts_with(&format!("{old},"))),
+            "{name}"
+        );
+    }
+    assert_same_files(&before, &segments());
+}
+
+#[test]
+fn every_listed_release_has_an_archive() {
+    let releases = fs::read_to_string(repository().join(".ci/releases.txt")).expect("a list");
+    for (_, version) in releases.lines().filter_map(|line| line.split_once(' ')) {
+        let archive = format!("reproduce/tests/released/{version}.tar.gz");
+        assert!(repository().join(&archive).is_file(), "{archive}");
+    }
 }

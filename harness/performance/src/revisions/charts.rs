@@ -101,17 +101,23 @@ impl PaperHistory<'_> {
     /// Returns the mean times relative to `reference` at the releases of `axis`. An unreleased newest revision gets the
     /// position after those.
     fn line_over_releases(&self, axis: &[&Row], reference: &Row) -> Option<Vec<ChartPoint>> {
-        let reference = self.position(&reference.revision)?;
+        let reference = self.position_of_release(reference)?;
         let mut points = Vec::new();
         for (index, ratio) in self.line(|_| true, reference, reference) {
-            let commit = &self.revisions[index].revision;
-            if let Some(release) = axis.iter().position(|row| row.revision == *commit) {
+            let version = &self.revisions[index].version;
+            if let Some(release) = axis.iter().position(|row| row.version == *version) {
                 points.push((release, ratio));
             } else if index + 1 == self.revisions.len() {
                 points.push((axis.len(), ratio));
             }
         }
         Some(points)
+    }
+
+    /// Finds a release by its name, because another paper may have been timed for it at another commit.
+    fn position_of_release(&self, release: &Row) -> Option<usize> {
+        let mut rows = self.revisions.iter();
+        rows.position(|row| row.version == release.version)
     }
 }
 
@@ -139,7 +145,7 @@ fn merge_releases<'a>(histories: impl Iterator<Item = &'a PaperHistory<'a>>) -> 
             .rev()
             .filter(|row| row.is_release())
         {
-            if let Some(index) = axis.iter().position(|other| other.revision == row.revision) {
+            if let Some(index) = axis.iter().position(|other| other.version == row.version) {
                 end = index;
             } else {
                 end = axis[..end].partition_point(|other| other.sort_key() <= row.sort_key());
@@ -162,7 +168,7 @@ pub(crate) fn overview(papers: &Histories<'_>, core: &[&str]) -> Option<Chart> {
     let reference = axis.iter().max_by_key(|row| {
         timed
             .iter()
-            .filter_map(|(_, history)| history.position(&row.revision))
+            .filter_map(|(_, history)| history.position_of_release(row))
             .count()
     })?;
     let mut newest = timed

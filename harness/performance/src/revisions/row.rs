@@ -124,14 +124,21 @@ pub(crate) fn read(folder: &Path) -> Result<Vec<Row>, PerformanceError> {
         return Err(PerformanceError::invalid(&path, message));
     }
 
+    // Papers may have been timed for one release at different commits, so a label need only be unique within a paper.
     let labels: Vec<_> = rows
         .iter()
-        .map(|row| (row.version.clone(), row.revision.clone()))
+        .map(|row| {
+            (
+                row.split().0.to_owned(),
+                row.version.clone(),
+                row.revision.clone(),
+            )
+        })
         .collect();
     for row in &mut rows {
-        let is_shared = labels
-            .iter()
-            .any(|(label, other)| *label == row.version && *other != row.revision);
+        let is_shared = labels.iter().any(|(paper, label, other)| {
+            *label == row.version && *other != row.revision && paper == row.split().0
+        });
         if row.version.is_empty() || is_shared {
             row.version = row.revision.chars().take(7).collect();
         }

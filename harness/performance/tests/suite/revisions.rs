@@ -259,6 +259,23 @@ toy/a,2026-01-31,cccc,2,1,1,1,6,Toy,,aaaa,2,2,2
 }
 
 #[test]
+fn papers_may_be_timed_for_one_release_at_different_commits() {
+    let table = "bench,date,revision,seconds,change,change_low,change_high,rounds,cpu,version
+early/a,2026-01-29,aaaa,1,,,,6,Toy,0.1
+early/a,2026-01-30,bbbb,1,1,1,1,6,Toy,0.2
+late/a,2026-01-29,aaaa,1,,,,6,Toy,0.1
+late/a,2026-01-31,cccc,1,1,1,1,6,Toy,0.2
+";
+    let Report { files, charts, .. } = report(table, &["early", "late"]);
+    let page = &files[0].1;
+    assert!(page.contains("last timed at `0.2` (early, late)"), "{page}");
+    let overview = charts.last().expect("a chart");
+    assert_eq!(overview.revisions, ["0.1", "0.2"]);
+    let lengths: Vec<_> = overview.lines.iter().map(|(_, line)| line.len()).collect();
+    assert_eq!(lengths, [2, 2]);
+}
+
+#[test]
 fn versions_sort_by_number() {
     // Both releases have the same date, and no paper links them.
     let table = "bench,date,revision,seconds,rounds,cpu,version

@@ -81,7 +81,8 @@ fn facts_expression(
          files: {files:?},\n    \
          toolchain: {toolchain:?},\n    \
          profile: {profile:?},\n    \
-         target: {target:?},\n\
+         target: {target:?},\n    \
+         record: \"\",\n\
          }}\n"
     ))
 }

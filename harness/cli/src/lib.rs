@@ -59,15 +59,12 @@ use session::Session;
 /// It also checks that the program's crates were compiled from the same text, and records that text's digests.
 #[macro_export]
 macro_rules! facts {
-    () => {{
-        const FACTS: $crate::BuildFacts = include!(concat!(env!("OUT_DIR"), "/build_facts.rs"));
-        const PAPERS: [$crate::PaperFacts; FACTS.papers.len() + 1] =
-            $crate::with_record(&FACTS, $crate::record!());
-        $crate::BuildFacts {
-            papers: &PAPERS,
-            ..FACTS
-        }
-    }};
+    () => {
+        $crate::with_record(
+            include!(concat!(env!("OUT_DIR"), "/build_facts.rs")),
+            $crate::record!(),
+        )
+    };
 }
 
 /// Runs the command line with these papers, which must be sorted by slug.
@@ -99,9 +96,9 @@ pub fn main_anywhere(
 type Prepare = fn(&Session, &Command) -> Result<()>;
 
 /// Parses the command line, runs the command, and returns its exit code.
-fn run(mut config: Config, prepare: Prepare) -> ExitCode {
+fn run(config: Config, prepare: Prepare) -> ExitCode {
     output::respect_unforced_colours();
-    let unchecked = match Record::take(&mut config.facts).rebuild_if_outdated() {
+    let unchecked = match Record::of(&config.facts).rebuild_if_outdated() {
         Ok(unchecked) => unchecked,
         Err(error) => return ExitCode::from(print_error(&error)),
     };

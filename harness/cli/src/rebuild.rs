@@ -9,7 +9,7 @@ use std::{env, fs, io, process};
 
 use anyhow::{Context as _, Result, bail};
 use harness_project::Project;
-use harness_scheduler::{BuildFacts, PaperFacts};
+use harness_scheduler::BuildFacts;
 
 use crate::args::Command;
 use crate::output;
@@ -19,24 +19,18 @@ const REBUILDS: &str = "REPRODUCE_REBUILDS";
 /// One build renews the keys, and the next the crates that it finds outdated. A third allows for a save meanwhile.
 const MAX_REBUILDS: usize = 3;
 
-/// Returns the facts' papers and one more entry, which carries the record. Users write [`BuildFacts`] as a literal, so it
-/// has no field for that.
+/// The start of the record of a program whose code and keys disagree.
+const REFUSAL: &str = "refuse\t";
+
+/// Adds the record to the facts. A program with outdated code loses its digests, so that it caches nothing even if it
+/// uses the library without this command line.
 #[doc(hidden)]
-pub const fn with_record<const N: usize>(
-    facts: &BuildFacts,
-    record: &'static str,
-) -> [PaperFacts; N] {
-    let mut papers = [PaperFacts {
-        slug: "",
-        sources: record,
-        shared: "",
-        packages: "",
-    }; N];
-    // A program with outdated code gets no digests, so it caches nothing, even without this command line.
-    if !matches!(record.as_bytes(), [b'r', ..]) {
-        papers.split_at_mut(N - 1).0.copy_from_slice(facts.papers);
+pub fn with_record(mut facts: BuildFacts, record: &'static str) -> BuildFacts {
+    facts.record = record;
+    if record.starts_with(REFUSAL) {
+        facts.papers = &[];
     }
-    papers
+    facts
 }
 
 /// The sources from which the program was compiled.
@@ -57,22 +51,16 @@ struct Changes {
 }
 
 impl Record {
-    /// Removes the record from the facts. It is empty if they do not come from [`facts!`](crate::facts).
-    pub(crate) fn take(facts: &mut BuildFacts) -> Self {
-        let mut text = "";
-        if let [papers @ .., last] = facts.papers
-            && last.slug.is_empty()
-        {
-            (facts.papers, text) = (papers, last.sources);
-        }
-
+    /// Parses the record in the facts. It is empty if they do not come from [`facts!`](crate::facts).
+    pub(crate) fn of(facts: &BuildFacts) -> Self {
+        let mut text = facts.record;
         let mut take_line = |start: &str| {
             let (value, rest) = text.strip_prefix(start)?.split_once('\n')?;
             text = rest;
             Some(value)
         };
         Self {
-            refusal: take_line("refuse\t"),
+            refusal: take_line(REFUSAL),
             program: take_line("program\t").map(Path::new),
             units: text,
             is_release: facts.profile.starts_with("release"),

@@ -21,6 +21,8 @@ pub struct BuildFacts {
     pub profile: &'static str,
     /// The target triple.
     pub target: &'static str,
+    /// The record of the compiled sources, which `harness-compiled` writes; empty if there is none. It enters no key.
+    pub record: &'static str,
 }
 
 /// The digests of the code on which one paper's cells depend.
@@ -65,6 +67,7 @@ impl BuildFacts {
         toolchain: "unstated",
         profile: "unstated",
         target: "unstated",
+        record: "",
     };
 
     /// Returns the facts of a paper.

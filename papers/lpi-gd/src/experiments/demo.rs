@@ -12,7 +12,7 @@ use harness_numerics::random::uniform;
 use rand_chacha::ChaCha8Rng;
 use serde::Deserialize;
 
-use crate::method::accelerations::{catalyst_iterates, similar_triangles_iterates};
+use crate::method::accelerations::{catalyst, similar_triangles};
 use crate::method::plain;
 
 /// A closure that estimates the mean of [`gradient`] over the samples. It owns the method's state.
@@ -72,10 +72,10 @@ impl Acceleration {
                 let beta = plain::momentum(l / mu);
                 Box::new(plain::iterates(g, PARAMETERS, l, beta))
             }
-            Self::SimilarTriangles => Box::new(similar_triangles_iterates(g, PARAMETERS, [l, mu])),
+            Self::SimilarTriangles => Box::new(similar_triangles(g, PARAMETERS, [l, mu])),
             Self::Catalyst => {
                 let kappa = (l - 2.0 * mu).max(mu);
-                Box::new(catalyst_iterates(g, PARAMETERS, [l, mu], kappa, None))
+                Box::new(catalyst(g, PARAMETERS, [l, mu], kappa, None))
             }
         }
     }

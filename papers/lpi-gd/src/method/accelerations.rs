@@ -6,10 +6,8 @@ use std::iter::repeat_with;
 use faer::Col;
 use kit_linalg::ordered::squared_norm;
 
-use super::plain::after_steps;
-
-/// Yields θ after each step of [`similar_triangles`].
-pub(crate) fn similar_triangles_iterates(
+/// Yields θ after each step of the method of similar triangles.
+pub fn similar_triangles(
     mut g: impl FnMut(&Col<f64>) -> Col<f64>,
     p: usize,
     [l, mu]: [f64; 2],
@@ -31,8 +29,9 @@ pub(crate) fn similar_triangles_iterates(
     })
 }
 
-/// Yields θ after each step of [`catalyst`].
-pub(crate) fn catalyst_iterates(
+/// Yields θ after each step of Catalyst (Lin, Mairal and Harchaoui, JMLR 18, 2018). Without
+/// `inner_steps`, each inner loop stops by Catalyst's relative criterion.
+pub fn catalyst(
     mut g: impl FnMut(&Col<f64>) -> Col<f64>,
     p: usize,
     [l, mu]: [f64; 2],
@@ -63,37 +62,4 @@ pub(crate) fn catalyst_iterates(
         }
         theta.clone()
     })
-}
-
-/// Runs the method of similar triangles.
-pub fn similar_triangles(
-    g: impl Fn(&[f64]) -> Vec<f64>,
-    p: usize,
-    [l, mu]: [f64; 2],
-    steps: u64,
-) -> Vec<f64> {
-    let iterates = similar_triangles_iterates(on_columns(g), p, [l, mu]);
-    to_vec(&after_steps(iterates, p, steps))
-}
-
-/// Runs Catalyst (Lin, Mairal and Harchaoui, JMLR 18, 2018). Without `inner_steps`, each inner loop
-/// stops by Catalyst's relative criterion.
-pub fn catalyst(
-    g: impl Fn(&[f64]) -> Vec<f64>,
-    p: usize,
-    [l, mu]: [f64; 2],
-    (kappa, inner_steps): (f64, Option<u64>),
-    steps: u64,
-) -> Vec<f64> {
-    let iterates = catalyst_iterates(on_columns(g), p, [l, mu], kappa, inner_steps);
-    to_vec(&after_steps(iterates, p, steps))
-}
-
-/// Adapts a function of slices to column vectors.
-pub(crate) fn on_columns(g: impl Fn(&[f64]) -> Vec<f64>) -> impl Fn(&Col<f64>) -> Col<f64> {
-    move |z| g(&to_vec(z)).into_iter().collect()
-}
-
-pub(crate) fn to_vec(x: &Col<f64>) -> Vec<f64> {
-    x.iter().copied().collect()
 }

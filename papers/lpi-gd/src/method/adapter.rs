@@ -4,10 +4,7 @@ use faer::{Col, Mat, RowRef};
 use harness_numerics::elementary::sigmoid;
 
 use crate::fast::catalyst::{self, Inner};
-use crate::method::accelerations::{
-    catalyst_iterates, on_columns, similar_triangles_iterates, to_vec,
-};
-use crate::method::plain;
+use crate::method::{accelerations, plain};
 use crate::problems::logistic::{Logistic, Sum};
 use crate::problems::points::Points;
 
@@ -54,7 +51,7 @@ impl Surrogate<'_> {
     /// Starts the method of similar triangles.
     pub(crate) fn similar_triangles(&self) -> Iterates<'_> {
         let g = self.optimised_gradient();
-        let run = similar_triangles_iterates(g, self.parameters(), self.constants);
+        let run = accelerations::similar_triangles(g, self.parameters(), self.constants);
         Box::new(run.map(|theta| to_vec(&theta)))
     }
 
@@ -67,7 +64,7 @@ impl Surrogate<'_> {
         };
 
         let g = self.optimised_gradient();
-        let run = catalyst_iterates(g, self.parameters(), self.constants, kappa, inner_steps);
+        let run = accelerations::catalyst(g, self.parameters(), self.constants, kappa, inner_steps);
         Box::new(run.map(|theta| to_vec(&theta)))
     }
 
@@ -77,11 +74,11 @@ impl Surrogate<'_> {
     }
 
     fn optimised_gradient(&self) -> impl Fn(&Col<f64>) -> Col<f64> {
-        on_columns(|theta| {
-            let mut gradient = vec![0.0; theta.len()];
-            self.sum.gradient(theta, &mut gradient);
-            gradient
-        })
+        |theta: &Col<f64>| {
+            let mut gradient = vec![0.0; theta.nrows()];
+            self.sum.gradient(&to_vec(theta), &mut gradient);
+            gradient.into_iter().collect()
+        }
     }
 
     fn plain_gradient(&self) -> impl Fn(&Col<f64>) -> Col<f64> {
@@ -104,4 +101,8 @@ impl Surrogate<'_> {
         };
         move |z| plain::interpolated_gradient(&weighted_nodes, gradient, z)
     }
+}
+
+fn to_vec(x: &Col<f64>) -> Vec<f64> {
+    x.iter().copied().collect()
 }

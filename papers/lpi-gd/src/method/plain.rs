@@ -91,16 +91,7 @@ pub fn minimise(
     beta: f64,
     steps: u64,
 ) -> Col<f64> {
-    after_steps(iterates(g, p, l, beta), p, steps)
-}
-
-/// Returns the iterate after `steps` steps, for a method that starts at 0 with p parameters.
-pub(super) fn after_steps(
-    iterates: impl Iterator<Item = Col<f64>>,
-    p: usize,
-    steps: u64,
-) -> Col<f64> {
-    let last = iterates.take(steps as usize).last();
+    let last = iterates(g, p, l, beta).take(steps as usize).last();
     last.unwrap_or_else(|| Col::zeros(p))
 }
 

@@ -11,7 +11,7 @@ use lpi_gd::problems::points::{MARGIN, Points};
 use rand::SeedableRng;
 use rand_chacha::ChaCha8Rng;
 
-use super::near;
+use super::{after_steps, near};
 
 /// Returns random samples and two corners, with which the library's scaling is the identity.
 fn samples(dimension: usize) -> Vec<Vec<f64>> {
@@ -81,7 +81,6 @@ fn every_optimiser_agrees() {
     let at_node =
         |y: RowRef<'_, f64>, z: &Col<f64>| Col::from_iter(gradient(&[y[0], y[1]], &to_vec(z)));
     let interpolated = |z: &Col<f64>| plain::interpolated_gradient(&weights, at_node, z);
-    let g = |z: &[f64]| to_vec(&interpolated(&z.iter().copied().collect()));
     let descend = |beta, steps| to_vec(&plain::minimise(interpolated, 2, 2.45, beta, steps));
     // σ = 49, so β = 6/8 and the theoretical κ is 2.35.
     let constants = [2.45, 0.05];
@@ -89,7 +88,10 @@ fn every_optimiser_agrees() {
         for (rule, expected) in [
             (Rule::Gd, descend(0.0, steps)),
             (Rule::Agd, descend(0.75, steps)),
-            (Rule::Stm, similar_triangles(g, 2, constants, steps)),
+            (
+                Rule::Stm,
+                after_steps(similar_triangles(interpolated, 2, constants), 2, steps),
+            ),
         ] {
             near(
                 &lpi.minimise(rule, constants, 2, steps, write_gradient),
@@ -102,7 +104,8 @@ fn every_optimiser_agrees() {
             (settings.kappa_factor, settings.inner_steps) =
                 (factor, inner.and_then(NonZeroU64::new));
             let found = lpi.minimise_with_catalyst(settings, constants, 2, steps, write_gradient);
-            let expected = catalyst(g, 2, constants, (factor * 2.35, inner), steps);
+            let iterates = catalyst(interpolated, 2, constants, factor * 2.35, inner);
+            let expected = after_steps(iterates, 2, steps);
             assert!(steps < 30 || expected[0] > 0.5);
             near(&found, &expected, 1e-11);
         }

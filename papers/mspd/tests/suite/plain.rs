@@ -8,6 +8,7 @@ use mspd::PAPER;
 use mspd::fast::fused::PrimalDual;
 use mspd::fast::gossip::Gossip;
 use mspd::fast::smoothing::RandomisedSmoothing;
+use mspd::method::decay;
 use mspd::method::drs::randomised_smoothing;
 use mspd::method::plain::{self, Schedule};
 use mspd::method::{Mixing, Mspd, SubgradientDescent};
@@ -176,7 +177,7 @@ fn a_decaying_step_size_agrees() {
     let w = matrix(&gossip, n, gossip.largest);
     let g = subgradients(&problem);
     let (eta, outer, inner) = (radius / problem.local_lipschitz() * gossip.root_gap, 12, 7);
-    let records = plain::iterates(&w, g, d, radius, Schedule { eta, outer, inner }, 1.5);
+    let records = decay::iterates(&w, g, d, radius, Schedule { eta, outer, inner }, 1.5);
     let expected: Vec<f64> = records[11]
         .row_iter()
         .flat_map(faer::RowRef::iter)

@@ -9,6 +9,7 @@ use super::objective::{add, dot};
 use super::problems::{SAMPLES, draw_points};
 use super::replacements::{Weighted, equally_weighted, nodes};
 use super::{cells, stream};
+use crate::{after_steps, on_columns};
 
 fn features(x: &[f64]) -> Vec<f64> {
     (0..10)
@@ -97,13 +98,8 @@ fn assert_metrics(sigma: f64) {
             metrics.assert("calls-to-accuracy", steps * points.len() as f64);
         }
 
-        let theta = catalyst(
-            |z| gradient(points, mu, z),
-            10,
-            [l, mu],
-            (l - 2.0 * mu, None),
-            9,
-        );
+        let g = on_columns(|z| gradient(points, mu, z));
+        let theta = after_steps(catalyst(g, 10, [l, mu], l - 2.0 * mu, None), 10, 9);
         run("catalyst").assert_at(9, "error", loss(&data, mu, &theta) - minimum);
     }
 }

@@ -8,6 +8,7 @@ use lpi_gd::method::accelerations::catalyst;
 use super::problems::Problem;
 use super::replacements::{Weighted, coreset, equally_weighted, nodes, nodes_with_mean_labels};
 use super::{cells, stream};
+use crate::{after_steps, on_columns};
 
 /// Returns the m of the standard grid.
 fn standard_size(target: f64) -> usize {
@@ -186,8 +187,9 @@ fn catalyst_counts_all_inner_steps_and_is_tuned_over_eight_settings() {
             let points = nodes(&problem.data, 1, standard_size(target), 3);
             let surrogate = problem.surrogate(&points);
             let has_arrived = |factor: f64, inner_steps, steps| {
-                let setting = (factor * (l - 2.0 * mu), inner_steps);
-                let theta = catalyst(|z| surrogate.gradient(z), 10, [l, mu], setting, steps);
+                let g = on_columns(|z| surrogate.gradient(z));
+                let iterates = catalyst(g, 10, [l, mu], factor * (l - 2.0 * mu), inner_steps);
+                let theta = after_steps(iterates, 10, steps);
                 is_evaluated(steps) && problem.gap(&theta) <= target
             };
 

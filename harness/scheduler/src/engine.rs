@@ -115,6 +115,10 @@ impl Engine {
             .filter(|work| work.manifest.worker.is_some());
         let plan = self.plan(external)?;
         let _files = plan.files.enter();
+        if repeats_sample && !plan.jobs().is_empty() {
+            // The claimed segment tells `clean` that the store is in use. Nothing can clean a read-only one.
+            drop(self.store.prepare_to_write());
+        }
 
         let mut warnings = Vec::new();
         for program in &self.programs {

@@ -113,11 +113,12 @@ impl<'a> Workspace<'a> {
         Ok(workspace)
     }
 
-    /// Returns the deferred paths that the run has tried to use in vain.
+    /// Returns the deferred paths that the run has tried to use in vain. A link that was deleted shows no use.
     pub(super) fn missed(&self) -> Vec<PathBuf> {
         self.placeholders
             .iter()
             .copied()
+            .filter(|name| self.directory.join(name).symlink_metadata().is_ok())
             .filter(|name| self.has_followed(name))
             .cloned()
             .collect()

@@ -74,3 +74,34 @@ fn with_few_threads_or_none_the_work_is_done_all_the_same() {
         assert_same_files(&reports[0], report);
     }
 }
+
+#[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
+fn a_full_disk_does_not_keep_one_paper_from_being_cleaned() {
+    let world = World::new();
+    let plan = |slug: &str| world.succeed(&["run", slug, "--size", "smoke", "--plan"]);
+    let bytes = || -> usize {
+        let segments = files(&world.path().join("runs/segments"));
+        segments.values().map(Vec::len).sum()
+    };
+    // The first segment has only the cleaned paper, and the second has both.
+    world.run(&["run", "d-ladmm", "--size", "smoke", "--seed", "1"]);
+    world.run(&["run", "d-ladmm", "sgd-max-margin", "--size", "smoke"]);
+    let before = bytes();
+
+    // ENOSPC for every write that could make a file longer.
+    let mut clean = world.command(&["clean", "d-ladmm"]);
+    clean.env("LD_PRELOAD", library(world.path()));
+    let output = clean.env("FAULTS", "write:28").output();
+    let output = output.expect("the binary starts");
+    assert!(output.status.success(), "{output:?}");
+
+    assert!(bytes() < before);
+    assert!(plan("d-ladmm").contains(": 0 cached"));
+    let output = world.run(&["run", "sgd-max-margin", "--size", "smoke"]);
+    let errors = String::from_utf8_lossy(&output.stderr);
+    assert!(
+        errors.contains(", 0 to run") && !errors.contains("damaged"),
+        "{errors}"
+    );
+}

@@ -9,6 +9,7 @@ use anyhow::{Context as _, Result};
 use harness_core::claims::possible_confirmations;
 use harness_core::seeds::ROOT_SEED;
 use harness_core::{Cell, Size, user_file};
+use harness_report::is_same_file;
 use harness_scheduler::{Cleaned, Engine, Identity, Key, Store, Work, folder_size};
 use harness_study::{count_outputs, remove_outputs};
 
@@ -21,6 +22,7 @@ use crate::run::variant;
 use crate::run::variant::VariantRecord;
 use crate::workspace::Project;
 use crate::workspace::layout::{VARIANTS, pending_plans};
+use crate::workspace::release::Installation;
 
 /// The result of a clean-up.
 #[derive(Clone, Debug)]
@@ -49,10 +51,7 @@ impl Project {
     ) -> Result<Cleanup> {
         let _files = self.enter_file_scope();
         let directory = self.store();
-        let cache_before = self
-            .installed
-            .as_ref()
-            .map(|installed| (installed, installed.size()));
+        let cache_before = default_cache(self).map(|installed| (installed, installed.size()));
 
         let mut store = if stale {
             clean_stale(self, &directory)?
@@ -118,6 +117,14 @@ impl Project {
     }
 }
 
+/// Returns an installed program's cache, unless the user has chosen another store.
+fn default_cache(project: &Project) -> Option<&Installation> {
+    let is_used = |installed: &&Installation| {
+        project.config.store.is_none() || is_same_file(&project.store(), &installed.store())
+    };
+    project.installed.as_ref().filter(is_used)
+}
+
 /// Returns whether no job is running or queued. Those still need their runs, and their variant's record and data.
 fn is_idle(cleaned: &Cleaned, store: &Path) -> bool {
     cleaned.in_use == 0 && pending_plans(store).next().is_none()
@@ -145,7 +152,7 @@ fn remove_other_files(project: &Project, store: &Path, only_stale: bool) -> Resu
     }
 
     remove_unused_data(store)?;
-    match &project.installed {
+    match default_cache(project) {
         Some(installed) => installed.clean(only_stale),
         None => Ok(()),
     }

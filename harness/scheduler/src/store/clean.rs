@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 use std::fs::{File, OpenOptions, TryLockError};
 use std::io::{ErrorKind, Seek};
+use std::os::unix::fs::FileExt as _;
 use std::path::{Path, PathBuf};
 
 use super::lock::Unlocking;
@@ -44,7 +45,8 @@ impl Store {
     /// which an earlier version completed and this one has not yet rerun.
     ///
     /// The live records are written to a new segment and synced before the old segments are
-    /// removed. A crash in between can leave duplicates, but loses nothing.
+    /// removed. A crash in between can leave duplicates, but loses nothing. If the disk has no space for
+    /// that copy, each segment is shortened in place.
     ///
     /// # Errors
     /// Fails if a file cannot be read, written or removed. No live record is lost.
@@ -80,7 +82,7 @@ impl Store {
 
         let mut has_unknown = false;
         let may_need_others = !unfinished.is_empty() || is_unknown.is_some();
-        let rewritten = rewrite(directory, &old, &mut cleaned, |header, record| {
+        let mut is_needed = |header: &Header, record: &[u8]| {
             if is_live(&header.key) {
                 return true;
             }
@@ -93,20 +95,54 @@ impl Store {
             let is_unknown = is_unknown.is_some_and(|test| test(&stored.identity));
             has_unknown |= is_unknown;
             is_unknown || unfinished.contains(&stored.identity)
-        })?;
-
-        let written = match &rewritten {
-            Some(writer) => size(writer.path())?,
-            None => 0,
         };
-        index::remove_files(directory);
-        for (path, _) in &old {
-            cleaned.bytes += size(path)?;
-            std::fs::remove_file(path).map_err(|error| StoreError::write(path, &error))?;
-        }
-        cleaned.bytes = cleaned.bytes.saturating_sub(written);
+
+        let bytes_before = total_size(&old)?;
+        let mut counts = Counts::default();
+        let bytes_after = match rewrite(directory, &old, &mut counts, &mut is_needed) {
+            Ok(rewritten) => {
+                let written = rewritten
+                    .as_ref()
+                    .map_or(Ok(0), |writer| size(writer.path()))?;
+                index::remove_files(directory);
+                old.iter().try_for_each(|(path, _)| remove(path))?;
+                written
+            }
+            Err(StoreError::Full(_)) => {
+                counts = Counts::default();
+                index::remove_files(directory);
+                let lengths = old
+                    .iter()
+                    .map(|(path, _)| compact(path, &mut counts, &mut is_needed));
+                lengths.sum::<Result<u64, _>>()?
+            }
+            Err(error) => return Err(error),
+        };
+        cleaned.kept = counts.kept.len();
+        cleaned.removed = counts.removed;
+        cleaned.bytes = bytes_before.saturating_sub(bytes_after);
         cleaned.snapshots = crate::snapshots::clean(directory, |key| has_unknown || is_live(key))?;
         Ok(cleaned)
+    }
+}
+
+/// The results that a clean-up has met so far.
+#[derive(Default)]
+struct Counts {
+    kept: BTreeSet<Key>,
+    removed: usize,
+}
+
+/// Decides whether a result is needed, given its header and its whole record.
+type IsNeeded<'a> = dyn FnMut(&Header, &[u8]) -> bool + 'a;
+
+impl Counts {
+    /// Counts a result, and returns whether it is kept. Of several with one key, only the first is.
+    fn keeps(&mut self, header: &Header, record: &[u8], is_needed: &mut IsNeeded<'_>) -> bool {
+        let is_kept =
+            header.schema == SCHEMA && is_needed(header, record) && self.kept.insert(header.key);
+        self.removed += usize::from(!is_kept);
+        is_kept
     }
 }
 
@@ -115,10 +151,9 @@ impl Store {
 fn rewrite(
     directory: &Path,
     old: &[(PathBuf, Unlocking)],
-    cleaned: &mut Cleaned,
-    mut is_needed: impl FnMut(&Header, &[u8]) -> bool,
+    counts: &mut Counts,
+    is_needed: &mut IsNeeded<'_>,
 ) -> Result<Option<Writer>, StoreError> {
-    let mut seen = BTreeSet::new();
     let mut writer = None;
     let mut failure = None;
     for (path, file) in old {
@@ -126,17 +161,10 @@ fn rewrite(
         scan(path, file, |_, header, record| {
             if header.schema == ORIGIN {
                 origin = origin_text(record);
-                return;
-            }
-
-            let is_kept = header.schema == SCHEMA && is_needed(header, record);
-            if is_kept && failure.is_none() && seen.insert(header.key) {
-                cleaned.kept += 1;
+            } else if failure.is_none() && counts.keeps(header, record, is_needed) {
                 failure = get_or_claim(&mut writer, directory)
                     .and_then(|writer| writer.append(&origin, record))
                     .err();
-            } else {
-                cleaned.removed += 1;
             }
         })
         .map_err(|error| StoreError::read(path, &error))?;
@@ -152,6 +180,52 @@ fn rewrite(
         }
     }
     failure.map_or(Ok(writer), Err)
+}
+
+/// Moves the needed results of a locked segment to its start and cuts off the rest, which needs no free space. Removes
+/// the segment if none is needed. Returns its new length.
+///
+/// A record overwrites only bytes that have been read, so a killed process can damage just the one that it is moving.
+fn compact(
+    path: &Path,
+    counts: &mut Counts,
+    is_needed: &mut IsNeeded<'_>,
+) -> Result<u64, StoreError> {
+    let fail = |error| StoreError::write(path, &error);
+    // The file that holds the lock can only append.
+    let file = OpenOptions::new()
+        .read(true)
+        .write(true)
+        .open(path)
+        .map_err(fail)?;
+
+    let kept_before = counts.kept.len();
+    let mut end = SEGMENT_HEADER.len() as u64;
+    let mut result = Ok(());
+    scan(path, &file, |offset, header, record| {
+        if result.is_ok() && (header.schema == ORIGIN || counts.keeps(header, record, is_needed)) {
+            if end < offset {
+                result = file.write_all_at(record, end);
+            }
+            // In a segment that has lost its header, the first record starts earlier.
+            end = end.min(offset) + record.len() as u64;
+        }
+    })
+    .map_err(|error| StoreError::read(path, &error))?;
+    result.map_err(fail)?;
+
+    if counts.kept.len() == kept_before {
+        return remove(path).map(|()| 0);
+    }
+    // The moved records must be on disk before their originals are cut off.
+    file.sync_data()
+        .and_then(|()| file.set_len(end))
+        .map_err(fail)?;
+    Ok(end)
+}
+
+fn remove(path: &Path) -> Result<(), StoreError> {
+    std::fs::remove_file(path).map_err(|error| StoreError::write(path, &error))
 }
 
 /// Returns whether a segment has our header or contains at least one of our records.
@@ -199,6 +273,10 @@ fn lock(path: &Path) -> Result<Lock, StoreError> {
     } else {
         Lock::NoRecords
     })
+}
+
+fn total_size(segments: &[(PathBuf, Unlocking)]) -> Result<u64, StoreError> {
+    segments.iter().map(|(path, _)| size(path)).sum()
 }
 
 fn size(path: &Path) -> Result<u64, StoreError> {

@@ -2,6 +2,7 @@
 
 mod agreement;
 mod audit;
+mod cleaning;
 mod data;
 mod doubts;
 mod editing;

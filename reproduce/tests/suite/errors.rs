@@ -60,6 +60,18 @@ fn names_on_the_command_line() {
 }
 
 #[test]
+fn the_cells_of_controls_count_towards_the_limit() {
+    // The grid has two points, and the claim's control adds a third.
+    let refused = ["run", "--replicates", "2000000", "--plan"];
+    let (code, _, errors) = Folder::new().run(&refused);
+    assert_eq!(code, Some(2), "{errors}");
+    assert!(
+        errors.contains("6000000 cells at size quick are too many"),
+        "{errors}"
+    );
+}
+
+#[test]
 fn an_oversized_grid_is_refused_before_it_is_built() {
     let world = World::new();
     let refused = |more: &[&str]| {

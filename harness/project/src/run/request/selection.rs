@@ -170,10 +170,21 @@ pub(crate) fn select_among(
 
 /// Refuses a grid that is too large to list.
 fn check_cell_count(papers: &[LoadedPaper], size: Size) -> Result<()> {
-    let total = papers
-        .iter()
-        .map(|paper| grid::count(&paper.manifest, size))
-        .fold(0, u64::saturating_add);
+    let sum = |count: &dyn Fn(&Manifest) -> u64| {
+        let counts = papers.iter().map(|paper| count(&paper.manifest));
+        counts.fold(0, u64::saturating_add)
+    };
+    let mut total = sum(&|manifest| grid::count(manifest, size));
+
+    // Each control adds at most one more grid. Counting its cells takes time, so that is done only if they could matter.
+    let bound = sum(&|manifest| {
+        let controls: usize = manifest.claims.iter().map(|it| it.controls.len()).sum();
+        grid::count(manifest, size).saturating_mul(1 + controls as u64)
+    });
+    if total <= MAX_CELLS && bound > MAX_CELLS {
+        total += sum(&|manifest| grid::count_control_cells(manifest, size));
+    }
+
     if total > MAX_CELLS {
         return usage_error(format!(
             "{total} cells at size {} are too many; at most {MAX_CELLS} are planned at once",

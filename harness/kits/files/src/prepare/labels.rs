@@ -277,20 +277,34 @@ impl Preparer<'_> {
             return self.obstacles.add_problem(problem);
         }
 
-        let largest = classes_by_size(prepared).take(max_classes);
+        // A class of one row cannot be in both the training and the test set.
+        let largest: Vec<&str> = recurring_classes(prepared).take(max_classes).collect();
+        if largest.len() < 2 {
+            let mut columns = 0..self.columns.len();
+            let other = columns.rfind(|index| self.columns[*index].has_classes(max_classes));
+            let option = other.map_or_else(
+                || "label=COLUMN".to_owned(),
+                |index| self.option("label", index),
+            );
+            return self.obstacles.add_problem(format!(
+                "{problem}; too few of its values repeat, so choose another column, as with `{option}`"
+            ));
+        }
+
         self.obstacles.add(
             format!("{problem}; keep some with `class=NAME`, set one against the rest with `positive=NAME`, or choose another column with `label=COLUMN`"),
-            largest.map(class_option),
+            largest.into_iter().map(class_option),
         );
     }
 }
 
-/// Returns the names of the classes, the largest first.
-fn classes_by_size(prepared: &Prepared) -> impl Iterator<Item = &str> {
+/// Returns the names of the classes that have several rows, the largest first.
+fn recurring_classes(prepared: &Prepared) -> impl Iterator<Item = &str> {
     let mut sizes: Vec<(usize, &String)> = prepared.classes.iter().map(|name| (0, name)).collect();
     for label in &prepared.labels {
         sizes[*label as usize].0 += 1;
     }
+    sizes.retain(|(size, _)| *size > 1);
     sizes.sort_by_key(|(size, _)| std::cmp::Reverse(*size));
     sizes.into_iter().map(|(_, name)| name.as_str())
 }

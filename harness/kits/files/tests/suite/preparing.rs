@@ -169,6 +169,19 @@ fn surplus_classes_and_leading_labels_are_resolved() {
 }
 
 #[test]
+fn names_of_rows_are_not_suggested_as_classes() {
+    let text = table("bird,mass,migrates,eggs\n", 12, |row| {
+        format!("bird {row},{row}.5,{},{}", row % 2, row % 5)
+    });
+    let obstacles = prepare(&text, &["label=bird".to_owned()]).expect_err("twelve classes");
+    assert_eq!(obstacles.options(), [""; 0]);
+    assert!(
+        obstacles.to_string().ends_with("as with `label=migrates`"),
+        "{obstacles}"
+    );
+}
+
+#[test]
 fn a_categorical_table_without_a_header_keeps_all_rows() {
     let text = "low,two,good\nhigh,more,bad\nlow,two,good\nhigh,two,bad\nlow,more,good\n";
     let (_, _, prepared) = second_try(text);

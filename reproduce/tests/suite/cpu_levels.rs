@@ -1,4 +1,4 @@
-//! Tests that a processor from 2008 gives the same bytes.
+//! Tests that older processors give the same bytes as this one.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -8,6 +8,8 @@ use crate::cluster::file_in;
 use crate::world::{World, assert_same_files, copy_folder, files, json};
 
 const EMULATOR: &str = "qemu-x86_64";
+/// One processor without AVX, and one with AVX2 and FMA. On a host with AVX-512, that covers all three levels.
+const PROCESSORS: [&str; 2] = ["Nehalem", "Haswell"];
 const SIZE: [&str; 4] = ["--size", "smoke", "--replicates", "1"];
 
 /// One cell for each use of a plain form: its experiment, and the axis values that select that form.
@@ -40,23 +42,28 @@ fn matches(cell: &str, pattern: &str) -> bool {
             .all(|axis| cell.contains(axis) == pattern.contains(axis))
 }
 
-/// Runs a plan's cells on an emulated old processor in one store and natively in another, then compares the reports.
+/// Runs a plan's cells on each emulated processor, in a store of that name, then compares the reports with a native one.
 fn compare(world: &World, plan: &str) {
-    let work = ["--store", "old", "work", "--plan", plan, "--shard", "1/1"];
-    let status = Command::new(EMULATOR)
-        .args(["-cpu", "Nehalem", env!("CARGO_BIN_EXE_reproduce")])
-        .args(work)
-        .current_dir(world.path())
-        .status()
-        .expect("the emulator starts");
-    assert!(status.success(), "the emulated cells end: {status}");
     let report = |store: &str| {
         let out = format!("{store}-report");
         let folder_args = ["--quiet", "--store", store, "--out", &out];
         world.run(&[&["run"], &SIZE[..], &folder_args].concat());
         files(&world.path().join(out))
     };
-    assert_same_files(&report("new"), &report("old"));
+    let native = report("native");
+
+    for processor in PROCESSORS {
+        let status = Command::new(EMULATOR)
+            .args(["-cpu", processor, env!("CARGO_BIN_EXE_reproduce")])
+            .args([
+                "--store", processor, "work", "--plan", plan, "--shard", "1/1",
+            ])
+            .current_dir(world.path())
+            .status()
+            .expect("the emulator starts");
+        assert!(status.success(), "the cells end on {processor}: {status}");
+        assert_same_files(&native, &report(processor));
+    }
 }
 
 /// Returns a plan with all cells in one shard.
@@ -68,7 +75,7 @@ fn planned(world: &World) -> String {
 /// Emulation is fifty times slower, so only one cell of each experiment and of each plain form runs.
 #[test]
 #[ignore = "needs the emulator qemu-x86_64"]
-fn a_processor_without_avx_gives_the_same_bytes() {
+fn older_processors_give_the_same_bytes() {
     let world = World::new();
     let plan = planned(&world);
     let listed = json(&world.succeed(&[&["run", "--plan", "--json"], &SIZE[..]].concat()));
@@ -96,17 +103,21 @@ fn a_processor_without_avx_gives_the_same_bytes() {
     let select = |cells: &[&str]| {
         fs::write(&plan, format!("{head}\n{}", cells.join(" "))).expect("own file");
     };
-    // The other cells are native in both stores, so they run once.
+    // The other cells are native in all stores, so they run once.
     select(&rest);
-    world.succeed(&["--store", "new", "work", "--plan", &plan, "--shard", "1/1"]);
-    copy_folder(&world.path().join("new"), &world.path().join("old"));
+    world.succeed(&[
+        "--store", "native", "work", "--plan", &plan, "--shard", "1/1",
+    ]);
+    for processor in PROCESSORS {
+        copy_folder(&world.path().join("native"), &world.path().join(processor));
+    }
     select(&sample);
     compare(&world, &plan);
 }
 
 #[test]
 #[ignore = "slow, and needs the emulator qemu-x86_64"]
-fn a_processor_without_avx_gives_the_same_bytes_everywhere() {
+fn older_processors_give_the_same_bytes_everywhere() {
     let world = World::new();
     compare(&world, &planned(&world));
 }

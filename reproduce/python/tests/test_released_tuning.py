@@ -5,7 +5,7 @@ import subprocess
 from pathlib import Path
 
 import pytest
-from released import check, edited, enter_copy, export_without_a_run, first_value, load, rows, succeed
+from released import PROGRAM, check, edited, enter_copy, export_without_a_run, first_value, load, rows, succeed
 
 FIRST_PILOT = 2**31
 
@@ -66,6 +66,21 @@ def test_the_step_line_keeps_its_digest_and_its_meaning(monkeypatch, name, key):
     succeed("run")
     assert result(f"reports/quick/{name}") == ("reproduced", -0.198)
     assert len(points) == 8 and rows(figure) == points
+
+
+def test_a_study_without_its_logs_exports_what_an_earlier_version_read(monkeypatch):
+    monkeypatch.chdir("footer/all")
+    cells = export_without_a_run("all", "runs")
+    assert len(cells) == 6
+    assert round(first_value(cells, "new", "loss", "3"), 3) == 0.801
+    done = subprocess.run([PROGRAM, "export", "all", "again"], capture_output=True, text=True, check=True)
+    assert "the logs of 6 runs are gone" in done.stderr and "an earlier version read" in done.stderr
+
+    # Those values are not the results of another manifest, and a clean-up removes them.
+    with edited("paper.toml", 'step-line = "below"', 'step-line = "above"'):
+        succeed("export all edited", 2)
+    succeed("clean")
+    succeed("export all cleaned", 2)
 
 
 def test_a_study_with_a_step_line_gives_its_stored_numbers_again(monkeypatch):

@@ -14,6 +14,7 @@ use harness_report::{Context, Files, Format, Origin, Results, RoCrate, export_as
 use harness_scheduler::Work;
 
 use crate::error::usage_error;
+use crate::optional::study::earlier::earlier_readings;
 use crate::optional::{measure, report_kind};
 use crate::publish::committed::{
     committed_folder, committed_origin, committed_results, context, methodology_link, reported_work,
@@ -117,7 +118,10 @@ fn export_paper(project: &Project, request: &ExportRequest) -> Result<Exported> 
         return Ok(exported);
     }
 
-    let table = stored(project, &work, &origin.command)?;
+    let table = match earlier_readings(project, &paper, *size, &work)? {
+        Some(table) => table,
+        None => stored(project, &work, &origin.command)?,
+    };
     let context = context(project, &with_full_size(project, &paper, *size), *size)?;
     let results = measure(&paper.paper, &paper.manifest, *size, &table, &context);
 

@@ -7,7 +7,7 @@
 //! processes on a network file system. One file per cell would be too slow there, and a database
 //! would make all writers wait for one lock. Instead, each process appends only to its own segment.
 //!
-//! A record is never changed in place, and is used only if its checksum is right. A crash or a damaged
+//! A record is never changed, and is used only if its checksum is right. A crash or a damaged
 //! range therefore costs only the affected cells, which run again. The index is derived from the
 //! segments, and can be deleted at any time. `record.rs` has the format, and `docs/cache.md` says what
 //! a key covers.
@@ -35,7 +35,7 @@ pub use payload::{Identity, Stored};
 pub(crate) use record::WorkClass;
 pub use scan::Damage;
 
-use harness_core::Cell;
+use harness_core::{Cell, Run};
 use tempfile::TempDir;
 
 use crate::error::StoreError;
@@ -214,6 +214,25 @@ impl Store {
             },
         );
         papers
+    }
+
+    /// Returns all stored runs of some cells, whatever their keys.
+    pub fn all_runs_of(&self, cells: &[Cell]) -> Vec<Run> {
+        let wanted: BTreeMap<Identity, &Cell> =
+            cells.iter().map(|cell| (cell.into(), cell)).collect();
+        let mut runs = Vec::new();
+        self.visit_experiments(
+            cells.iter(),
+            |_| true,
+            |_, _, stored| {
+                runs.extend(wanted.get(&stored.identity).map(|&cell| Run {
+                    cell: cell.clone(),
+                    outcome: stored.outcome,
+                    records: stored.records,
+                }));
+            },
+        );
+        runs
     }
 
     /// Visits the results of the experiments to which `cells` belong, in the segments that `has_wanted` accepts.

@@ -144,8 +144,8 @@ def test_notes_and_errors_omit_private_paths(tmp_path, keys, code):
 
 
 def test_a_cache_that_would_be_committed_gets_a_warning(tmp_path):
-    author = study(tmp_path, READ_DATA, {"data/secret": "1", ".gitignore": "data", "study/runs/.gitignore": ""})
-    assert "add it to .gitignore" in author.run()
+    files = {"data/secret": "1", ".gitignore": "data", "study/runs/.gitignore": "", "study/runs/tables/.gitignore": ""}
+    assert "add it to .gitignore" in study(tmp_path, READ_DATA, files).run()
 
 
 @pytest.mark.parametrize("rule", ["--skip-worktree", "--assume-unchanged", "filter"])

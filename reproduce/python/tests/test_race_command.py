@@ -66,6 +66,23 @@ def test_python_and_rust_give_the_same_bits(name: str, rust: str) -> None:
     assert 0 < min(curves[rust]) < 0.5
 
 
+def test_a_report_names_no_folder_of_an_entry(tmp_path, monkeypatch):
+    monkeypatch.setenv("HOME", str(tmp_path / "home"))
+    for folder in ["home", "work"]:
+        (tmp_path / folder).mkdir()
+    monkeypatch.chdir(tmp_path / "home")
+    entry = Path(new("mine", "optimisers")).absolute()
+    monkeypatch.chdir(tmp_path / "work")
+
+    race(str(entry))
+    for kind in ["ro-crate", "latex"]:
+        subprocess.run([PROGRAM, "export", "mine", "--format", kind, kind], check=True)
+    for file in Path().rglob("*"):
+        assert file.is_dir() or str(tmp_path).encode() not in file.read_bytes(), file
+    [page] = Path("reports/scratch").glob("*/*/*/README.md")
+    assert 'race optimisers "$HOME"/mine.py' in page.read_text(encoding="utf-8")
+
+
 def test_an_export_warns_once_an_imported_module_is_edited():
     def export(folder):
         return subprocess.run([PROGRAM, "export", "mine", folder], capture_output=True, text=True, check=True).stderr

@@ -7,7 +7,7 @@ use std::thread;
 
 use harness_testkit::tempfile::{TempDir, tempdir};
 
-use crate::world::{copy_folder, files, json, repository, script};
+use crate::world::{assert_same_files, copy_folder, files, json, repository, script};
 
 const SLUG: &str = "sgd-max-margin";
 
@@ -108,6 +108,70 @@ fn a_paper_is_run_compared_and_opened() {
     let [cleaned, _] = user.succeed("clean");
     assert!(cleaned.contains(" MB before, 0.0 MB now"), "{cleaned}");
     user.succeed("list");
+}
+
+#[test]
+fn cleaning_another_store_leaves_the_default_cache_alone() {
+    let user = User::new();
+    let run = format!("{SLUG}/rates --size smoke --name mine");
+    user.succeed(&run);
+    user.succeed(&format!("{run} --store other"));
+    let earlier_release = user.cache().join("release-0123456789ab");
+    fs::create_dir(&earlier_release).expect("a new folder");
+    let before = files(&user.cache().join("runs"));
+
+    for line in ["clean --stale --store other", "clean --store other"] {
+        let [cleaned, _] = user.succeed(line);
+        assert!(!cleaned.contains("MB before"), "{cleaned}");
+        assert!(earlier_release.is_dir());
+    }
+    assert_same_files(&before, &files(&user.cache().join("runs")));
+    let [plan, _] = user.succeed(&format!("{run} --store other --plan"));
+    assert!(plan.contains(": 0 cached"), "{plan}");
+}
+
+#[test]
+fn a_variant_names_no_home_folder_and_stays_out_of_git() {
+    let user = User::new();
+    let top = user.folder.path().canonicalize().expect("a folder");
+    let rows = (0..40).map(|row| format!("{row}.5,{}.25,{}\n", row * 7 % 11, row % 2));
+    let table = top.join("home/rows.csv");
+    fs::write(&table, format!("a,b,kind\n{}", rows.collect::<String>())).expect("written");
+    let extension = top.join("work/more.toml");
+    fs::write(&extension, "").expect("written");
+
+    user.succeed(&format!(
+        "{SLUG} --size smoke --data {},label=kind --with {} --name mine",
+        table.display(),
+        extension.display()
+    ));
+    user.succeed("export mine --format latex exported");
+    let written = files(&user.work());
+    for (name, bytes) in &written {
+        let text = String::from_utf8_lossy(bytes);
+        assert!(!text.contains(&*top.to_string_lossy()), "{name}");
+    }
+    let page = &written[&format!("reports/scratch/smoke/variant-mine/{SLUG}/README.md")];
+    let page = String::from_utf8_lossy(page);
+    assert!(
+        page.contains("--data \"$HOME\"/rows.csv,label=kind --with more.toml"),
+        "{page}"
+    );
+
+    // The recorded path still leads to the table.
+    fs::write(&table, "a,b,kind\n").expect("written");
+    let [_, warnings] = user.succeed("export mine --format csv tables");
+    assert!(warnings.contains("rows.csv` changed"), "{warnings}");
+
+    let git = |line: &str| {
+        let output = Command::new("git")
+            .args(line.split(' '))
+            .current_dir(user.work())
+            .output();
+        output.expect("git starts").stdout
+    };
+    git("init --quiet");
+    assert_eq!(git("ls-files --others --exclude-standard reports"), b"");
 }
 
 /// `.ci/install` runs a whole paper.
@@ -252,7 +316,7 @@ fn a_purged_release_is_restored() {
     fs::remove_file(release.join("datasets/iris/meta.toml")).expect("removed");
     fs::remove_dir_all(release.join("papers/mspd")).expect("removed");
     user.succeed("list");
-    crate::world::assert_same_files(&before, &contents());
+    assert_same_files(&before, &contents());
 }
 
 #[test]

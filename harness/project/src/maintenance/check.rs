@@ -14,7 +14,7 @@ use crate::records::evidence::stability::{self, TableState};
 use crate::records::evidence::{confirmation, recorded};
 use crate::records::privacy::partial;
 use crate::records::staleness::change::{Change, Unknown};
-use crate::records::staleness::{Stamp, leaks, memo, messages, report_changes};
+use crate::records::staleness::{Stamp, leaks, memo, messages, report_changes, version_leaks};
 use crate::records::verify::altered::{altered_files, remedy};
 use crate::records::verify::native::{NATIVE_FILE, Samples};
 use crate::workspace::layout::COMMITTED;
@@ -82,6 +82,7 @@ fn check(project: &Project, slugs: &[String], stamp: Stamp) -> Result<Checked> {
         memo::forget(project, paper);
         checked.check_manifest(project, paper);
         checked.check_reports(project, paper, stamp)?;
+        checked.warn(version_leaks::warning(project, paper.slug()));
     }
     Ok(checked)
 }

@@ -19,12 +19,12 @@ use crate::records::evidence::recorded;
 use crate::records::evidence::smoke::listed;
 use crate::records::staleness::change::{Change, is_stale};
 use crate::records::staleness::recording::record_smoke_results;
-use crate::records::staleness::{Stamp, current, leaks, memo, report_changes};
+use crate::records::staleness::{Stamp, current, leaks, memo, report_changes, version_leaks};
 use crate::records::verify::{Verification, verify_experiment};
 use crate::run::execution::missing_data::MissingData;
 use crate::run::request::RunRequest;
 use crate::text::{approximate_time, count};
-use crate::workspace::gitignore::ignore_store;
+use crate::workspace::gitignore::{ignore_scratch, ignore_store};
 use crate::workspace::layout::COMMITTED;
 use crate::workspace::provenance::committed_text;
 use crate::workspace::{LoadedPaper, Project};
@@ -59,14 +59,18 @@ impl Project {
 }
 
 fn refresh_reports(project: &Project, papers: &[LoadedPaper]) -> Result<()> {
-    // An earlier version may have left its logs where Git sees them.
+    // An earlier version may have left its logs and variants where Git sees them.
     if project.store().is_dir() {
         ignore_store(&project.store());
+    }
+    if Size::ALL.iter().any(|size| project.scratch(*size).is_dir()) {
+        ignore_scratch(project.scratch_parent());
     }
 
     // The quick reports come first, because their numbers decide whether a stability table is outdated.
     for paper in papers {
         memo::forget(project, paper);
+        version_leaks::remove(project, paper.slug())?;
         for size in COMMITTED {
             if leaks::remove(project, paper, size)? {
                 let check_only = false;

@@ -232,7 +232,7 @@ fn export_variant(
     };
 
     let origin = Origin {
-        command: variant::command(project, paper.slug, run),
+        command: variant::published_command(project, paper.slug, run),
         root_seed,
         also: None,
         method: methodology_link(project, Path::new("")),

@@ -7,13 +7,12 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
 use anyhow::Result;
-use harness_core::shell::quoted;
 use harness_core::{Size, user_file};
 use harness_report::{Provenance, code};
 use serde::{Deserialize, Serialize};
 
 use crate::records::staleness::manifest_copy;
-use crate::workspace::Project;
+use crate::workspace::{Project, typed_paths, versions};
 
 const COMMENT: &str = "# Inputs: ";
 
@@ -109,7 +108,9 @@ impl Inputs {
     /// Names the inputs that differ, other than options and code.
     pub(crate) fn differences_besides_code(&self, other: &Self) -> Vec<String> {
         let mut differences = Vec::new();
-        if differs(&self.toolchain, &other.toolchain) {
+        if differs(&self.toolchain, &other.toolchain)
+            && !versions::are_same(&self.toolchain, &other.toolchain)
+        {
             differences.push("the toolchain".to_owned());
         }
         if differs(&self.manifest, &other.manifest) {
@@ -187,7 +188,7 @@ pub(crate) fn options(words: &[String]) -> BTreeSet<String> {
         .map(|group| {
             group
                 .iter()
-                .map(|word| quoted(word))
+                .map(|word| typed_paths::quoted_word(word))
                 .collect::<Vec<_>>()
                 .join(" ")
         })

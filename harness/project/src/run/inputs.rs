@@ -18,7 +18,7 @@ use crate::run::request::RunRequest;
 use crate::run::request::selection::Selected;
 use crate::run::variant;
 use crate::workspace::layout::COMMITTED;
-use crate::workspace::{Project, edits};
+use crate::workspace::{Project, edits, typed_paths};
 
 /// Records what produced the report in a folder.
 pub(super) fn record_inputs(
@@ -111,6 +111,11 @@ fn collect(project: &Project, request: &RunRequest, work: &Work<'_>) -> Result<I
                 .insert(format!("--baselines {}", names.join(",")));
         }
     }
+
+    let files = std::mem::take(&mut inputs.files).into_iter();
+    inputs
+        .files
+        .extend(files.map(|(path, digest)| (typed_paths::recorded(&path), digest)));
 
     if let Some(study) = work.manifest.study()
         && study.is_imported()

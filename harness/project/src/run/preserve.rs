@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 use anyhow::{Context as _, Result};
 use harness_core::manifest::Manifest;
 use harness_core::{Cell, Outcome, RunTable};
-use harness_report::{JudgedClaim, PROVENANCE_FILE, Report, Results, is_same_file, json_number};
+use harness_report::{JudgedClaim, Provenance, Report, Results, is_same_file, json_number};
 use serde_json::Value;
 use walkdir::WalkDir;
 
@@ -17,6 +17,8 @@ use crate::publish::latest;
 use crate::records::evidence::smoke::has_result;
 use crate::run::variant::{self, PREFIX};
 use crate::text::count;
+use crate::workspace::gitignore::ignore_scratch;
+use crate::workspace::{typed_paths, versions};
 
 impl Destination<'_> {
     /// Returns the folder of a paper's report. It is under `scratch` if failed or skipped cells would otherwise replace
@@ -86,12 +88,16 @@ impl Destination<'_> {
             .scratch(self.request.size)
             .join(format!("{PREFIX}{kept}"))
             .join(slug);
+        ignore_scratch(self.project.scratch_parent());
         copy_folder(&folder, &copy).with_context(|| format!("cannot write {}", copy.display()))?;
         // The cache may have been emptied, in which case `compare` only knows less.
-        drop(fs::copy(
-            self.tables_folder(slug).join(PROVENANCE_FILE),
-            copy.join(PROVENANCE_FILE),
-        ));
+        if let Ok(mut provenance) = Provenance::read(&self.tables_folder(slug)) {
+            provenance.command = typed_paths::published_command(&provenance.command);
+            if let Some(command) = self.project.papers.version_command(slug) {
+                provenance.toolchain = versions::publishable(&provenance.toolchain, command);
+            }
+            drop(provenance.write(&copy));
+        }
 
         self.project.warn(&format!(
             "the results of {slug} differ from the previous run named `{name}`, which is kept as `{kept}`; \

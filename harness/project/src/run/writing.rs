@@ -24,6 +24,7 @@ use crate::records::staleness::messages::MAX_NAMES;
 use crate::records::verify::native;
 use crate::run::request::selection::Selected;
 use crate::run::variant;
+use crate::workspace::gitignore::ignore_scratch;
 
 /// A paper's written report.
 pub(super) struct WrittenReport {
@@ -54,6 +55,10 @@ impl Destination<'_> {
         let empty = RunTable::default();
         let runs = execution.tables.get(selected.paper.slug).unwrap_or(&empty);
         let folder = &self.report_folder(&selected.manifest, runs);
+        if folder.starts_with(self.project.scratch(self.request.size)) {
+            ignore_scratch(self.project.scratch_parent());
+        }
+
         let writer = ReportWriter {
             destination: self,
             selected,
@@ -197,7 +202,7 @@ impl ReportWriter<'_> {
         }
 
         Origin {
-            command: variant::command(project, slug, request),
+            command: variant::published_command(project, slug, request),
             root_seed: self.root_seed,
             also: None,
             method: methodology_link(project, self.folder),

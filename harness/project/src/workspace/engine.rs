@@ -6,7 +6,7 @@ use harness_scheduler::{BuildFacts, Engine, Recorded, StoreError};
 
 use super::layout::{COMMITTED, recorded_file};
 use super::processor::processor;
-use super::{Project, provenance};
+use super::{Project, provenance, versions};
 
 impl Project {
     /// Creates an engine for the project's papers. If the build states no source digests for one of
@@ -61,8 +61,7 @@ unknown.slug
         let BuildFacts {
             papers, toolchain, ..
         } = self.config.facts;
-        let papers = papers.iter().filter(|paper| !paper.slug.is_empty());
-        let sources = papers.map(|paper| self.source_digest(paper.slug));
+        let sources = papers.iter().map(|paper| self.source_digest(paper.slug));
         let sources = blake3::hash(sources.collect::<String>().as_bytes()).to_hex();
         format!("{toolchain}, revision {}, {}", &sources[..12], processor())
     }
@@ -77,11 +76,11 @@ unknown.slug
         blake3::hash(text.unwrap_or_default().as_bytes()).to_hex()[..32].to_owned()
     }
 
-    /// Returns the compiler of a paper's code, or the versions that its worker reports.
+    /// Returns the compiler of a paper's code, or the versions of its program in the form that a report may hold.
     pub fn toolchain(&self, slug: &str) -> String {
-        match self.papers.program(slug) {
-            Some(program) => program.versions(),
-            None => self.config.facts.toolchain.to_owned(),
+        match (self.papers.program(slug), self.papers.version_command(slug)) {
+            (Some(program), Some(command)) => versions::publishable(&program.versions(), command),
+            _ => self.config.facts.toolchain.to_owned(),
         }
     }
 

@@ -19,8 +19,10 @@ pub(crate) mod provenance;
 pub(crate) mod release;
 pub(crate) mod scratch;
 mod source_files;
+pub(crate) mod typed_paths;
 mod uncompiled;
 mod unpack;
+pub(crate) mod versions;
 pub(crate) mod writable;
 
 use std::collections::BTreeMap;

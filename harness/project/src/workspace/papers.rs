@@ -156,6 +156,12 @@ impl Papers {
         })
     }
 
+    /// Returns the command that prints the versions of a paper's program; `None` for Rust code.
+    pub(crate) fn version_command(&self, slug: &str) -> Option<&[String]> {
+        let (_, worker) = self.workers.iter().find(|(other, _)| *other == slug)?;
+        Some(&worker.version)
+    }
+
     /// Returns a paper's external worker, if it has one.
     pub(crate) fn program(&self, slug: &str) -> Option<&Arc<Program>> {
         self.programs()

@@ -63,6 +63,77 @@ fn a_workers_output_stays_out_of_git() {
     }
 }
 
+/// Adds all files to a new repository, and returns those that contain a text.
+fn committed_with(folder: &Folder, text: &str) -> String {
+    git(folder, &["init", "--quiet"]);
+    git(folder, &["add", "--all"]);
+    git(folder, &["grep", "--cached", "--files-with-matches", text])
+}
+
+#[test]
+fn the_output_of_version_stays_out_of_reports_and_exports() {
+    let folder = shell("echo loss $loss", &[]);
+    add_keys(&folder, "version = [\"printenv\", \"PACKAGES\"]");
+    let run = |line: &str, packages: &str| {
+        let mut command = folder.command(&["--root", "study"]);
+        let command = command.args(line.split(' ')).env("PACKAGES", packages);
+        let output = command.output().expect("it starts");
+        let printed =
+            String::from_utf8_lossy(&[output.stdout, output.stderr].concat()).into_owned();
+        assert!(output.status.success(), "{line}: {printed}");
+        printed
+    };
+
+    let packages = format!("2.7.1\nlib @ https://{SECRET}@example.org/lib.zip");
+    for line in [
+        "run",
+        "run --size full",
+        "run --seed 5 --out elsewhere",
+        "export study --format ro-crate crate",
+    ] {
+        run(line, &packages);
+    }
+    assert_eq!(committed_with(&folder, SECRET), "");
+    assert_contains(
+        &committed_with(&folder, "output digest"),
+        &[
+            "provenance.json",
+            "measured-with.toml",
+            "ro-crate-metadata.json",
+        ],
+    );
+
+    // The digest still shows a change to someone without the cache.
+    let check = |packages: &str| run("check --store empty", packages);
+    assert!(!check(&packages).contains("packages"));
+    assert_contains(&check(&format!("{packages}x")), &["other packages"]);
+}
+
+#[test]
+fn a_users_own_ignore_files_expose_no_logs_or_variants() {
+    let folder = shell(
+        &format!(
+            "echo {}\"\"{} ; echo loss $loss",
+            &SECRET[..4],
+            &SECRET[4..]
+        ),
+        &[],
+    );
+    fs::remove_file(folder.path().join("study/.gitignore")).expect("a file");
+    for name in ["study/runs/.gitignore", "study/scratch/.gitignore"] {
+        write(&folder, name, "*.ckpt\n");
+    }
+    write(&folder, "study/scratch/notes.txt", "mine");
+    folder.succeed(&["--root", "study", "run", "--seed", "5"]);
+
+    assert_eq!(committed_with(&folder, SECRET), "");
+    assert_eq!(
+        git(&folder, &["ls-files", "study/runs", "study/scratch"]),
+        "study/runs/.gitignore\nstudy/scratch/.gitignore\nstudy/scratch/notes.txt\n"
+    );
+    assert_eq!(read(&folder, "study/runs/.gitignore"), "*.ckpt\n");
+}
+
 #[test]
 fn git_still_sees_the_users_own_files_in_runs() {
     let folder = shell("echo loss $loss", &[]);

@@ -71,10 +71,18 @@ impl Privacy {
             .chain(values)
             .map(|name| folder.join(name))
             .collect();
+
+        // Git ignores the variants by a rule of ours, but a user may still share one. Only their own rules count, so
+        // Git is asked about a name that ours do not match.
+        let scratch = canonical(&project.scratch_parent().join("scratch"));
+        let mut destination = canonical(destination);
+        if destination.starts_with(&scratch) {
+            destination = scratch.join("README.md");
+        }
         Some(Self {
             folder,
             named,
-            destination: canonical(destination),
+            destination,
         })
     }
 

@@ -8,6 +8,7 @@ use harness_study::is_code;
 use super::change::{Change, Unknown};
 use super::definition::Definition;
 use super::record::{FOLDER_DIGEST, FileDigests, Record, UNAVAILABLE_DIGEST};
+use crate::workspace::versions;
 
 /// Returns the sorted changes from one record to another. A part that `current` leaves out is not compared.
 pub(crate) fn changes(recorded: &Record, current: &Record) -> Vec<Change> {
@@ -120,22 +121,25 @@ pub(crate) fn excuse_environment(recorded: &Record, current: &Record, changes: &
     }
 
     changes.retain(|change| *change != Change::Sources);
-    if recorded.versions != current.versions {
-        changes.push(Change::Environment(format!(
-            "it was run with {}, and this machine has {}",
-            first_other_line(&recorded.versions, &current.versions),
-            first_other_line(&current.versions, &recorded.versions)
-        )));
+    if !versions::are_same(&recorded.versions, &current.versions) {
+        let before = first_other_line(&recorded.versions, &current.versions);
+        let now = first_other_line(&current.versions, &recorded.versions);
+        changes.push(Change::Environment(match before.zip(now) {
+            Some((before, now)) => format!("it was run with {before}, and this machine has {now}"),
+            None => {
+                "it was run with other packages than `version` prints on this machine".to_owned()
+            }
+        }));
         changes.sort();
     }
 }
 
-/// Quotes the first line that only `versions` has, because `version` may list hundreds of packages.
-fn first_other_line(versions: &str, others: &str) -> String {
-    versions
-        .lines()
+/// Quotes the first readable line that only `output` has, because `version` may list many packages.
+fn first_other_line(output: &str, others: &str) -> Option<String> {
+    let mut readable = output.lines().filter(|line| !versions::is_digest(line));
+    readable
         .find(|line| others.lines().all(|other| other != *line))
-        .map_or_else(|| "other packages".to_owned(), code)
+        .map(code)
 }
 
 /// Returns the keys that only one map has, or that have different values.

@@ -29,6 +29,7 @@ pub(crate) mod memo;
 pub(crate) mod messages;
 pub(crate) mod record;
 pub(crate) mod recording;
+pub(crate) mod version_leaks;
 pub(crate) mod warnings;
 
 use anyhow::Result;

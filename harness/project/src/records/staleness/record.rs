@@ -56,7 +56,7 @@ pub(crate) struct Record {
     pub(crate) omits_inputs: bool,
     /// The digest of the command with which a full-size report was run or stamped.
     pub(crate) command: Option<String>,
-    /// The output of `version` when a full-size report was run.
+    /// The versions with which a full-size report was run.
     pub(crate) versions: String,
     /// The digests of the sources with which the report was run and stamped.
     pub(crate) sources: BTreeSet<String>,

@@ -19,8 +19,8 @@ use crate::publish::latest;
 use crate::run::request::RunRequest;
 use crate::run::request::selection::select;
 use crate::run::variant::{self, named};
-use crate::workspace::Project;
 use crate::workspace::layout::COMMITTED;
+use crate::workspace::{Project, typed_paths};
 
 impl Project {
     /// Warns of the stale reports of the named papers, or else of all workers and studies. Checking all Rust papers
@@ -156,8 +156,7 @@ fn variant_changes(
         files: recorded
             .files
             .keys()
-            .cloned()
-            .filter_map(with_digest)
+            .filter_map(|name| Some((name.clone(), with_digest(typed_paths::resolved(name))?.1)))
             .collect(),
         manifest: work.paper.manifest.to_owned(),
         ..Inputs::default()

@@ -6,7 +6,7 @@ use harness_core::Size;
 use harness_core::manifest::{Claim, ExperimentSpec, Manifest, Piece, Sentence};
 use harness_report::{Sweep, code};
 
-use super::record::command;
+use super::record::published_command;
 use crate::optional::own_data::DataArgument;
 use crate::run::request::RunRequest;
 use crate::workspace::Project;
@@ -39,7 +39,7 @@ pub(crate) fn mark_as_variant(
         None => format!("A variant of “{title}”"),
     };
 
-    let command = code(&command(project, &original.paper.slug, request));
+    let command = code(&published_command(project, &original.paper.slug, request));
     manifest.paper.summary = format!("**This is a variant** with other data or values: {command}.");
     manifest.paper.answers = None;
     manifest.paper.formula = None;

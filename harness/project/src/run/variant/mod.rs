@@ -27,4 +27,6 @@ pub(crate) use change::ManifestChange;
 pub(crate) use description::mark_as_variant;
 pub(crate) use editor::{apply_changes, check_experiment};
 pub use record::record;
-pub(crate) use record::{PREFIX, VariantRecord, command, folder_name, folders, recorded};
+pub(crate) use record::{
+    PREFIX, VariantRecord, command, folder_name, folders, published_command, recorded,
+};

@@ -16,6 +16,7 @@ use crate::run::request::extension::Extension;
 use crate::run::request::selection::Selected;
 use crate::text::{count, split_experiment};
 use crate::workspace::Project;
+use crate::workspace::typed_paths::shown_word;
 
 /// The number of experiments that the page shows, unless they were swept.
 const MAX_EXPERIMENTS: usize = 2;
@@ -113,17 +114,17 @@ fn changes(original: &Manifest, request: &RunRequest) -> Vec<String> {
     for text in &request.set {
         let before = reference_values(original, request, text);
         let before = before.map(|values| format!(" instead of {}", code(&values)));
-        changes.push(code(text) + &before.unwrap_or_default());
+        changes.push(code(&shown_word(text)) + &before.unwrap_or_default());
     }
     for case in &request.case {
-        changes.push(format!("the added case {}", code(case)));
+        changes.push(format!("the added case {}", code(&shown_word(case))));
     }
     let tuned = request.tune.iter();
     changes.extend(tuned.map(|axis| format!("tuning of {}", code(axis))));
     let metric = request.tune_on.iter();
     changes.extend(metric.map(|metric| format!("tuning on {}", code(metric))));
     if let Some(with) = &request.with {
-        let file = code(&with.path.display().to_string());
+        let file = code(&shown_word(&with.path.display().to_string()));
         changes.push(format!("the experiments and claims of {file}"));
     }
 

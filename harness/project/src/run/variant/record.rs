@@ -19,8 +19,8 @@ use serde_json::{Value, json};
 use crate::optional::own_data;
 use crate::run::request::RunRequest;
 use crate::text::split;
-use crate::workspace::Project;
 use crate::workspace::layout::VARIANTS;
+use crate::workspace::{Project, typed_paths};
 
 /// Returns the command that repeats a request for one paper.
 pub(crate) fn command(project: &Project, slug: &str, request: &RunRequest) -> String {
@@ -40,6 +40,11 @@ pub(crate) fn command(project: &Project, slug: &str, request: &RunRequest) -> St
     flags.iter().fold(command, |command, word| {
         format!("{command} {}", quoted(word))
     })
+}
+
+/// Returns the [`command`] for a page or an export, which must name no folder of this machine.
+pub(crate) fn published_command(project: &Project, slug: &str, request: &RunRequest) -> String {
+    typed_paths::published_command(&command(project, slug, request))
 }
 
 /// Returns the name of a variant's folder, or `None` for a paper's own cells. Unnamed variants get

@@ -27,5 +27,7 @@ pub(crate) use change::ManifestChange;
 pub(crate) use description::mark_as_variant;
 pub(crate) use editor::{apply_changes, check_experiment};
 pub use record::record;
-pub(crate) use record::{PREFIX, VariantRecord, command, folder_name, folders, recorded};
+pub(crate) use record::{
+    PREFIX, VariantRecord, command, folder_name, folders, published_command, recorded,
+};
 pub(crate) use sweep::printed_sweeps;

@@ -1,7 +1,8 @@
 //! Calls the plain form without the experiments' adapter.
 
 use faer::Mat;
-use mspd::method::plain::{Schedule, iterates};
+use mspd::method::decay::iterates;
+use mspd::method::plain::Schedule;
 use mspd::problems::LocalFunctions;
 
 use crate::method::path;

@@ -3,9 +3,18 @@
 use faer::linalg::matmul::matmul;
 use faer::linalg::matmul::triangular::{self, BlockStructure};
 use faer::{Accum, Col, ColRef, Mat, Par, unzip, zip};
-use harness_numerics::elementary::{sigmoid, softplus};
 use harness_numerics::random::shuffle;
 use rand_chacha::ChaCha8Rng;
+
+/// Returns ℓ(z), in a form that cannot overflow.
+fn loss(z: f64) -> f64 {
+    (-z).max(0.0) + (-z.abs()).exp().ln_1p()
+}
+
+/// Returns ℓ′(z).
+fn derivative(z: f64) -> f64 {
+    -1.0 / (1.0 + z.exp())
+}
 
 /// A problem with n examples of d features.
 #[derive(Clone, Debug)]
@@ -25,8 +34,8 @@ impl Problem {
 
     /// Returns f(x), given the margins aᵢᵀx.
     fn value_from(&self, margins: &Col<f64>, x: &Col<f64>) -> f64 {
-        let loss: f64 = margins.iter().map(|z| softplus(-z)).sum();
-        loss / margins.nrows() as f64 + 0.5 * self.lambda * x.squared_norm_l2()
+        let total: f64 = margins.iter().map(|z| loss(*z)).sum();
+        total / margins.nrows() as f64 + 0.5 * self.lambda * x.squared_norm_l2()
     }
 }
 
@@ -84,7 +93,7 @@ impl<'a> Oracle<'a> {
             1.0,
             Par::Seq,
         );
-        zip!(&mut self.derivatives, &self.margins).for_each(|unzip!(r, z)| *r = -sigmoid(-z));
+        zip!(&mut self.derivatives, &self.margins).for_each(|unzip!(r, z)| *r = derivative(*z));
         zip!(&mut *g, x).for_each(|unzip!(g, x)| *g = self.lambda * x);
         matmul(
             g,
@@ -134,7 +143,7 @@ impl<'a> Oracle<'a> {
     pub fn example(&mut self, i: usize, x: &Col<f64>) -> (ColRef<'a, f64>, f64) {
         self.examples_read += 1;
         let a = self.problem.examples.col(i);
-        (a, -sigmoid(-(a.transpose() * x)))
+        (a, derivative(a.transpose() * x))
     }
 
     /// Returns ℓ′(aᵢᵀx) at the point of the last gradient. It was stored then, so it costs no pass.

@@ -133,6 +133,37 @@ fn the_example_passes_and_every_omission_is_named() {
 }
 
 #[test]
+fn only_a_benchmark_passes_without_a_sheet_and_statements() {
+    let folder = repository();
+    let own = |name: &str| folder.path().join("papers/my-paper").join(name);
+    fs::remove_file(own("SHEET.md")).expect("removed");
+    let manifest = fs::read_to_string(own("paper.toml")).expect("a manifest");
+    let (_, tables) = manifest.split_once("\n[targets]").expect("a target");
+    let (without_claims, _) = tables.split_once("[[claim]]").expect("a claim");
+
+    for (tables, expected) in [
+        (tables, "SHEET.md is missing"),
+        (without_claims, "is a draft"),
+    ] {
+        for is_benchmark in [false, true] {
+            let text = format!(
+                "schema = 2\n[paper]\ntitle = \"Averaging\"\nbenchmark = {is_benchmark}\n\
+                 native-arithmetic = {{ relative = 1e-9 }}\n[targets]{tables}"
+            );
+            fs::write(own("paper.toml"), text).expect("written");
+            let outcome = open(&folder).run(&RunRequest::new("my-paper", Size::Quick));
+            assert!(outcome.expect("it runs").is_success);
+
+            let checked = open(&folder).check(&[]).expect("it checks");
+            let messages = [checked.problems, checked.warnings].concat().join("\n");
+            assert_eq!(messages.is_empty(), is_benchmark, "{messages}");
+            assert_eq!(messages.contains(expected), !is_benchmark, "{messages}");
+            assert_eq!(checked.papers, usize::from(!is_benchmark));
+        }
+    }
+}
+
+#[test]
 fn a_paper_with_one_statement_passes_and_keeps_its_answer() {
     let folder = repository();
     let own = |name: &str| folder.path().join("papers/my-paper").join(name);

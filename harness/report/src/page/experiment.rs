@@ -36,7 +36,7 @@ pub(super) fn experiment_view(
     for name in experiment.axis_names() {
         match experiment.axis_values(name, size).as_slice() {
             [] => {}
-            [only] => fixed.set(name, only.clone()),
+            [only] if !experiment.is_partial_axis(name) => fixed.set(name, only.clone()),
             values => {
                 let words: Vec<String> = values.iter().map(|one| code(&one.to_string())).collect();
                 axes.push(context! { name, values => words.join(", ") });

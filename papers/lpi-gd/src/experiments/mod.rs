@@ -9,5 +9,6 @@ mod optimiser;
 pub(crate) mod plain_weights;
 pub mod pursuit;
 pub(crate) mod race;
+pub(crate) mod running_time;
 pub(crate) mod setting;
 pub(crate) mod weights;

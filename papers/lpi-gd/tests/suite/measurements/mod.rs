@@ -13,6 +13,7 @@ mod objective;
 mod problems;
 mod race;
 mod replacements;
+mod running_time;
 
 use harness_testkit::Cells;
 use rand_chacha::ChaCha8Rng;

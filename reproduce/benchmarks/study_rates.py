@@ -5,6 +5,7 @@ The trials of a situation are the parts of one claim, so they need one call. A p
 
 from __future__ import annotations
 
+import itertools
 import json
 import math
 import re
@@ -15,11 +16,13 @@ from dataclasses import dataclass
 from pathlib import Path
 from random import Random
 
+from study_columns import Row, Rows, giving_up, with_bookkeeping
 from study_ordinary import LEAD, ORDINARY, SEEDS, UNFAIR, Situation
 
 PAGE = Path(__file__).parents[2] / "reports/reliability/studies.md"
 TABLE_TRIALS, SCRIPT_TRIALS = 400, 200
 ORDINARY_TABLE_TRIALS, ORDINARY_SCRIPT_TRIALS = 200, 40
+BOOKKEEPING_TRIALS, MAX_BLOCKED = 1000, 0.05
 MAX_FALSE, MIN_DECIDED, MIN_CONFIRMED_POWER, MAX_RUNS = 0.05, 0.9, 0.6, 1.5
 # Prints a sum of four uniform numbers, from a hash of its arguments. Its standard deviation is 1.
 SCRIPT = """hash=$(sha256sum <<<"$*")
@@ -28,8 +31,6 @@ sum=$((16#${hash:0:4} + 16#${hash:4:4} + 16#${hash:8:4} + 16#${hash:12:4}))
 echo "loss $((sum * 1000 / 37837))e-3"
 """
 
-Row = dict[str, object]
-Rows = Callable[[Random], Iterator[Row]]
 Noise = Callable[[Random], float]
 
 
@@ -156,6 +157,14 @@ VISIBLE = [
     Table("a runs 8 epochs and b 3, on the same curve", curves((8, 3), (0.02, 0.02), 1), STEPS),
     Table('`at = "min"` over 20 epochs, a 3 times as noisy', curves((20, 20), (3, 1), 0), STEPS, 'at = "min"'),
 ]
+GIVING_UP = [
+    Table("9 of 12 runs give up within 7 s, with one code", giving_up(12, 9, 2, 0, [3])),
+    Table("9 of 12 runs give up within 65 s, with three codes", giving_up(12, 9, 60, 0, [1, 2, 3])),
+    Table("4 of 5 runs give up within 7 s, with one code", giving_up(5, 4, 2, 0, [3])),
+    Table("4 of 5 runs give up within 35 s, with one code", giving_up(5, 4, 30, 0, [3])),
+    Table("The same, and the other runs say `optimal`", giving_up(5, 4, 30, "optimal", ["stalled"])),
+    Table("11 of 12 runs give up within 65 s, with one code", giving_up(12, 11, 60, 0, [3])),
+]
 INVISIBLE = [
     Table("Only a has log-normal noise, 5 seeds", seeds(5, 0, log_normal, lambda rng: 0.3 * normal(rng))),
     Table("A fifth of a's runs get stuck, 3 seeds", seeds(3, 0, stuck, lambda rng: 0.3 * normal(rng))),
@@ -190,16 +199,50 @@ def measure(program: str, folder: Path, study: str, claim: str, trials: int) -> 
     return sum(part["state"] == "met" for part in parts), cells["ran"] + cells["cached"]
 
 
-def table_rate(program: str, folder: Path, table: Table) -> float:
-    """Simulates a table's trials."""
-    rng = Random(0)
-    rows = [{"trial": trial, **row} for trial in range(TABLE_TRIALS) for row in table.rows(rng)]
+def write_table(folder: Path, rows: list[Row], copies: int = 1) -> str:
+    """Writes the rows with bookkeeping columns, and returns the key that ignores those columns."""
+    rows, names = with_bookkeeping(rows, copies)
     lines = [",".join(rows[0]), *(",".join(map(str, row.values())) for row in rows)]
     (folder / "runs.csv").write_text("\n".join(lines) + "\n")
+    return f"\nignore = {json.dumps(names)}"
+
+
+def simulate(folder: Path, table: Table, trials: int, copies: int = 1) -> tuple[str, str]:
+    """Writes a table's trials. Returns the keys of its study, and the key that ignores its bookkeeping."""
+    rng = Random(0)
+    rows: list[Row] = [{"trial": trial, **row} for trial in range(trials) for row in table.rows(rng)]
     axes = json.dumps([axis for axis in ["trial", "method", "lr"] if axis in rows[0]])
     metrics = 'metrics.loss = "lower"' + ('\nmetrics.val = "lower"' if "tune-on" in table.claim else "")
-    study = f'results = "runs.csv"\naxes = {axes}\n{metrics}\n{table.study}'
+    return f'results = "runs.csv"\naxes = {axes}\n{metrics}\n{table.study}', write_table(folder, rows, copies)
+
+
+def table_rate(program: str, folder: Path, table: Table) -> float:
+    """Simulates a table's trials."""
+    study, _ = simulate(folder, table, TABLE_TRIALS)
     return measure(program, folder, study, table.claim, TABLE_TRIALS)[0] / TABLE_TRIALS
+
+
+def bookkeeping(program: str, folder: Path, add: Callable[[str], None]) -> bool:
+    """Adds the rates at which unrelated columns block a verdict, and returns whether they are within their limit."""
+    add(
+        f"\n### Unrelated columns\n\nEach row has {BOOKKEEPING_TRIALS:,} trials. The last two columns give the fraction"
+        " of the decided trials that become inconclusive\nunless `ignore` lists the bookkeeping."
+        f" The limit is {100 * MAX_BLOCKED:.0f} %.\n\n"
+        "| Seeds | Lead in standard deviations | Decided | Blocked by 3 columns | Blocked by 12 columns |\n"
+        "|--:|--:|--:|--:|--:|"
+    )
+    is_within = True
+    for count, lead in itertools.product([3, 5, 10], [1, 2]):
+        table = Table("", seeds(count, lead))
+        study, ignore = simulate(folder, table, BOOKKEEPING_TRIALS)
+        decided = measure(program, folder, study + ignore, "", BOOKKEEPING_TRIALS)[0]
+        blocked = []
+        for copies in [1, 4]:
+            simulate(folder, table, BOOKKEEPING_TRIALS, copies)
+            blocked.append(1 - measure(program, folder, study, "", BOOKKEEPING_TRIALS)[0] / decided)
+        add(f"| {count} | {lead} | {' | '.join(map(percent, [decided / BOOKKEEPING_TRIALS, *blocked]))} |")
+        is_within &= max(blocked) <= MAX_BLOCKED
+    return is_within
 
 
 def script_rate(program: str, folder: Path, settings: tuple[int, int], effect: int) -> tuple[float, float]:
@@ -225,6 +268,7 @@ def ordinary_rates(program: str, folder: Path, situation: Situation, lead: float
     with tempfile.TemporaryDirectory(dir=folder.parent) as parent:
         own, logs = Path(parent, "a/b/study"), Path(parent, "logs")
         own.mkdir(parents=True)
+        ignore = ""
         if situation.line:
             logs.mkdir()
             for trial, method, seed, curve in situation.curves(trials, lead):
@@ -232,13 +276,13 @@ def ordinary_rates(program: str, folder: Path, situation: Situation, lead: float
             study += f'command = "cat {logs}/{{trial}}-{{method}}-{{seed}}"\nseeds = {list(range(SEEDS))}\n'
             study += f'axes = {{ trial = {list(range(trials))}, method = ["a", "b"] }}'
         else:
+            names = ["trial", "method", "seed", "epoch", "step", "val", "loss"]
             rows = [(*run, *row) for *run, curve in situation.curves(trials, lead) for row in curve]
-            lines = ["trial,method,seed,epoch,step,val,loss", *(",".join(map(str, row)) for row in rows)]
-            (own / "runs.csv").write_text("\n".join(lines) + "\n")
+            ignore = write_table(own, [dict(zip(names, row)) for row in rows])
             study += 'results = "runs.csv"\naxes = ["trial", "method"]\nseed = "seed"\n'
             study += "" if "step =" in study else 'step = "epoch"'
         met = measure(program, own, study, "", trials)[0]
-        overruled = measure(program, own, study, 'accept = "unequal-steps"', trials)[0] if lead else met
+        overruled = measure(program, own, study + ignore, 'accept = "unequal-steps"', trials)[0] if lead else met
     return met / trials, (overruled - met) / trials
 
 
@@ -279,7 +323,8 @@ def rates(program: str, folder: Path) -> bool:
         "<!-- Generated by `just bench-studies rates`; edits are lost. -->\n",
         'Each rate is the fraction of simulated trials in which the program met `test = "a beats b"`. A table has',
         f"{TABLE_TRIALS} trials and a script {SCRIPT_TRIALS}, so a rate near 2.5 % has a standard error of about one point.",
-        "[study_rates.py](../../reproduce/benchmarks/study_rates.py) defines the situations.",
+        "[study_rates.py](../../reproduce/benchmarks/study_rates.py) defines the situations. Every table also has three",
+        "unrelated columns, with a random host, date and GPU for each run.",
     ]
 
     def add(*new: str) -> None:
@@ -300,6 +345,12 @@ def rates(program: str, folder: Path) -> bool:
             INVISIBLE,
             1,
         ),
+        (
+            "False verdicts from failed runs",
+            "Method a is slower, but some of its runs give up early. Only an unused column, `info`, says so.",
+            GIVING_UP,
+            1,
+        ),
         ("Power", "Method a is better.", POWER, 1),
     ]:
         add(f"\n### {title}\n\n{text}\n", "| Table | Reproduced |", "|---|--:|")
@@ -308,6 +359,7 @@ def rates(program: str, folder: Path) -> bool:
             add(f"| {table.name} | {percent(rate)} |")
             is_within &= rate <= limit
     is_within &= ordinary(program, folder, add)
+    is_within &= bookkeeping(program, folder, add)
     add(
         "\n### Scripts with confirmation\n\nEach setting has 3 seeds. Undecided trials run their chosen settings on new seeds.\n",
         "| Settings of a and b | Effect in standard deviations | Reproduced | Runs, relative to the grid |",

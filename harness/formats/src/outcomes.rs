@@ -42,11 +42,13 @@ pub fn reason(outcome: &Outcome) -> Option<&str> {
     }
 }
 
-/// Returns the digest of a cell in a report. It leaves out the values that only audit repeated rows and notations,
-/// because earlier reports lack them.
+/// Returns the digest of a cell in a report. It leaves out the values that only audit repeated rows, notations and
+/// flags, because earlier reports lack them.
 pub fn digest(records: &Records, outcome: &Outcome) -> String {
-    let is_audit =
-        |name: &String| name.starts_with(Study::LATER) || name.starts_with(Study::NOTATION);
+    let is_audit = |name: &String| {
+        let prefixes = [Study::LATER, Study::NOTATION, Study::FLAG];
+        prefixes.iter().any(|prefix| name.starts_with(prefix))
+    };
     if !records
         .curves
         .keys()

@@ -9,7 +9,7 @@ use std::iter::{once, repeat_n};
 use harness_core::axes::Axes;
 use harness_core::cell::Cell;
 use harness_core::grid;
-use harness_core::manifest::{Control, Manifest};
+use harness_core::manifest::{Control, Manifest, Study};
 use harness_core::run::{Run, RunTable, is_pilot};
 use harness_core::size::Size;
 use harness_core::value::Value;
@@ -191,6 +191,12 @@ fn cells(
     with_real_axes(table(columns), &grids.real_axes)
 }
 
+/// Returns a run's scalars without a study's flags, whose names quote columns that may be private.
+pub(crate) fn exported_scalars(run: &Run) -> impl Iterator<Item = (&String, &f64)> {
+    let scalars = run.records.scalars.iter();
+    scalars.filter(|(name, _)| !name.starts_with(Study::FLAG))
+}
+
 /// Returns one row per recorded number. A scalar has no step.
 fn values(runs: &[Run]) -> DataFrame {
     let ids: Vec<String> = runs.iter().map(|run| run.cell.id().to_string()).collect();
@@ -201,7 +207,7 @@ fn values(runs: &[Run]) -> DataFrame {
     let mut numbers: Vec<f64> = Vec::new();
 
     for (run, id) in runs.iter().zip(&ids) {
-        for (metric, value) in &run.records.scalars {
+        for (metric, value) in exported_scalars(run) {
             metrics.push(metric);
             steps.push(None);
             numbers.push(*value);

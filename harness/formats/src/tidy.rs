@@ -7,7 +7,7 @@ use harness_core::run::Run;
 use polars::prelude::{Column, DataFrame};
 
 use crate::csv::{self, AXIS_PREFIX, Audience};
-use crate::runs::{axis, axis_types};
+use crate::runs::{axis, axis_types, exported_scalars};
 use crate::{column, table};
 
 /// The columns between the axes and the metrics.
@@ -19,9 +19,9 @@ pub fn tidy_frame<'a>(runs: impl IntoIterator<Item = &'a Run>) -> DataFrame {
     let mut rows: Vec<(&Run, Option<u64>)> = Vec::new();
     let mut metrics: BTreeSet<&str> = BTreeSet::new();
     for run in &runs {
-        let scalars = &run.records.scalars;
+        let scalars = exported_scalars(run).map(|(name, _)| name);
         let curves = &run.records.curves;
-        metrics.extend(scalars.keys().chain(curves.keys()).map(String::as_str));
+        metrics.extend(scalars.chain(curves.keys()).map(String::as_str));
         let steps: BTreeSet<&u64> = curves.values().flat_map(|curve| &curve.steps).collect();
         if steps.is_empty() {
             rows.push((run, None));

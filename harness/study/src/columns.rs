@@ -10,12 +10,12 @@ use std::fmt::Write as _;
 
 use foldhash::fast::FixedState;
 use harness_core::Value;
-use harness_core::manifest::Field;
+use harness_core::manifest::{DataDoubt, Field};
 use harness_formats::parquet_table::{ParquetTable, ParquetValue};
 use indexmap::IndexSet;
 use kit_files::limits::check_shape;
 use kit_files::records::Records;
-use kit_files::text::decode;
+use kit_files::text::{Text, decode};
 use kit_files::{DecimalSign, Options, Separator};
 
 pub(crate) use self::events::{Events, Subfolder};
@@ -23,6 +23,7 @@ pub(crate) use self::json::is_json;
 pub(crate) use self::numbers::{is_empty, is_failure, is_summary, number};
 use crate::names::Name;
 use crate::output::only_called;
+use crate::states::is_measurement;
 
 /// The axis value of an empty cell.
 pub(crate) const NONE: &str = "none";
@@ -39,6 +40,8 @@ pub(crate) struct Column {
     ends: Vec<usize>,
     /// The ascending indices of the files that have this column; empty for a single table.
     files: Vec<u32>,
+    /// Whether some file's cells were discarded, because the study does not use them and they are no flags.
+    pub(crate) has_measurements: bool,
 }
 
 impl Column {
@@ -58,6 +61,21 @@ impl Column {
     fn push(&mut self, cell: &str) {
         self.text.push_str(cell.trim_ascii());
         self.ends.push(self.text.len());
+    }
+
+    /// Adds a cell to a column that is needed only if it holds flags. Returns whether it still may.
+    fn push_flag(&mut self, cell: &str) -> bool {
+        if is_measurement(cell.trim_ascii()) {
+            self.discard();
+        } else {
+            self.push(cell);
+        }
+        !self.has_measurements
+    }
+
+    fn discard(&mut self) {
+        (self.text, self.ends) = Default::default();
+        self.has_measurements = true;
     }
 
     /// Adds empty cells until there are `rows`.
@@ -200,6 +218,8 @@ pub(crate) struct Columns {
     pub(crate) remarks: Vec<String>,
     /// The readers' doubtful choices, for a proposal's `unconfirmed`.
     pub(crate) guesses: Vec<String>,
+    /// A file's name that has two readings.
+    pub(crate) doubt: Option<DataDoubt>,
     /// The separator of delimited text; `None` for formats whose numbers have no locale.
     separator: Option<Separator>,
 }
@@ -225,7 +245,12 @@ impl Columns {
             events.read(bytes, &Subfolder::default(), wanted.column)?;
             events.into_columns()
         } else {
-            Self::text(&decode(bytes, &Options::default())?.text, wanted)
+            let Text { text, remark } = decode(bytes, &Options::default())?;
+            let mut table = Self::text(&text, wanted)?;
+            table
+                .remarks
+                .extend(remark.as_deref().map(guessed_encoding));
+            Ok(table)
         }
     }
 
@@ -282,6 +307,7 @@ impl Columns {
         {
             *column = Column {
                 files: std::mem::take(&mut column.files),
+                has_measurements: column.has_measurements,
                 ..Column::from_cells(&column.name, rows.iter().map(|row| column.cell(*row)))
             };
         }
@@ -317,6 +343,7 @@ impl Columns {
         for column in other.all {
             let target = self.column_to_extend(&column.name);
             target.files.push(file_index);
+            target.has_measurements |= column.has_measurements;
             if column.ends.len() == other.rows {
                 target.pad(start);
                 column.cells().for_each(|cell| target.push(cell));
@@ -358,8 +385,8 @@ impl Columns {
         &mut self.all[index]
     }
 
-    /// Parses JSON or delimited text. Only the wanted columns are filled, and those that may label the rows. An
-    /// exported chart is read whole and unpivoted.
+    /// Parses JSON or delimited text. Only the wanted columns are filled, and those that may label the rows or
+    /// hold flags. An exported chart is read whole and unpivoted.
     pub(crate) fn text(text: &str, wanted: Wanted<'_>) -> Result<Self, String> {
         if is_json(text) {
             return json::read(text, wanted);
@@ -376,18 +403,20 @@ impl Columns {
         let is_chart = wide::is_chart(&records.names);
 
         let mut filled: Vec<usize> = Vec::new();
+        let mut others: Vec<usize> = Vec::new();
         let mut lines = Vec::new();
         let remarks = records.for_each(|record| {
             if lines.is_empty() {
-                filled.extend((0..all.len()).filter(|&index| {
+                (filled, others) = (0..all.len()).partition(|&index| {
                     let (name, cell) = (&all[index].name, record.cell(index));
                     let is_text = cell.starts_with(char::is_alphabetic) && number(cell).is_none();
                     is_chart
                         || is_text
                         || (wanted.column)(name)
                         || Name::new(name).could_label_rows()
-                }));
+                });
             }
+            others.retain(|&index| all[index].push_flag(record.cell(index)));
             for &index in &filled {
                 all[index].push(record.cell(index));
             }
@@ -410,10 +439,13 @@ impl Columns {
         check_size(rows, 1)?;
 
         let mut all: Vec<Column> = table.names().iter().map(|name| Column::new(name)).collect();
-        for (index, column) in all.iter_mut().enumerate() {
+        let is_needed = |name: &str| is_wanted(name) || Name::new(name).could_label_rows();
+        // The needed columns come first, because all share one limit on their text.
+        let mut columns: Vec<_> = all.iter_mut().enumerate().collect();
+        columns.sort_by_key(|(_, column)| !is_needed(&column.name));
+        for (index, column) in columns {
             // Timestamps and lists are an error only if they are used.
-            let is_needed = is_wanted(&column.name) || Name::new(&column.name).could_label_rows();
-            if !is_needed || !table.is_readable(index) {
+            if !table.is_readable(index) {
                 continue;
             }
             let read = table.read_column(index, &mut |value| match value {
@@ -424,10 +456,19 @@ impl Columns {
                     column.push("");
                 }
             });
-            read.map_err(|problem| format!("column `{}` {problem}", column.name))?;
+            if is_needed(&column.name) {
+                read.map_err(|problem| format!("column `{}` {problem}", column.name))?;
+            } else if read.is_err() || column.cells().any(is_measurement) {
+                column.discard();
+            }
         }
         Ok(Self::new(all, "row", 1..=rows as u32))
     }
+}
+
+/// Adds the remedy to a remark such as `read as Big5`.
+pub(crate) fn guessed_encoding(remark: &str) -> String {
+    format!("{remark}, so save the file as UTF-8 if a name looks wrong")
 }
 
 fn check_size(rows: usize, columns: usize) -> Result<(), String> {

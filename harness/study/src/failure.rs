@@ -4,13 +4,16 @@ use std::io;
 
 use harness_scheduler::ProgramFailure;
 
+/// The start of the cause of a crash that only the log shows.
+pub(super) const TRACEBACK: &str = "the script failed, because its log ends in a traceback";
+
 /// Why a run has no result.
 #[derive(Debug)]
 pub(super) enum Failure {
     Interrupted,
     /// The study has stopped, for this reason, so the run was not started.
     Halted(String),
-    /// The script ended with an error or ran out of time, as a diverging one may.
+    /// The script ended with an error, ran out of time or reported a failure, as a diverging one may.
     Crash(Box<ProgramFailure>),
     /// The script could not start, or lacks a package, a file or a port.
     Broken(Box<ProgramFailure>),
@@ -23,6 +26,22 @@ pub(super) enum Failure {
 impl Failure {
     pub(super) fn broken(cause: &str, explanation: String) -> Self {
         Self::Broken(ProgramFailure::explained(cause, explanation).into())
+    }
+
+    pub(super) fn crash(cause: &str, explanation: String) -> Self {
+        Self::Crash(ProgramFailure::explained(cause, explanation).into())
+    }
+
+    /// Returns the cause of a crash that only the log shows.
+    pub(super) fn traceback(&self) -> Option<&str> {
+        match self {
+            Self::Crash(details) | Self::Broken(details)
+                if details.cause.starts_with(TRACEBACK) =>
+            {
+                Some(&details.cause)
+            }
+            _ => None,
+        }
     }
 
     pub(super) fn unreadable(explanation: String) -> Self {

@@ -32,9 +32,9 @@ use self::table::Table;
 pub use self::workspace::is_code;
 
 /// The version of the readers of tables. Raise it when they read the same bytes as other numbers.
-const READERS: &str = "6";
+const READERS: &str = "7";
 /// The same for the output of scripts, which includes tables. Saved runs are then read again, without training.
-const SCRIPT_READERS: &str = "7";
+const SCRIPT_READERS: &str = "8";
 /// The usual names of a column of steps, most specific first.
 const STEPS: [&str; 9] = [
     "step",

@@ -1,5 +1,6 @@
 //! Reads metrics and errors from the lines that a script printed.
 
+mod form;
 mod kind;
 mod lines;
 mod matches;
@@ -7,6 +8,7 @@ mod mentions;
 mod number;
 mod pattern;
 mod shapes;
+mod traceback;
 mod unit;
 
 use std::collections::BTreeSet;
@@ -16,6 +18,7 @@ use harness_core::manifest::Study;
 use kit_files::DecimalSign;
 use regex::Regex;
 
+pub(crate) use self::form::Gap;
 pub(crate) use self::kind::Split;
 pub(crate) use self::lines::{Lines, Permanence};
 use self::matches::{Found, Matches};
@@ -28,6 +31,8 @@ use super::output::Output;
 const SEPARATORS: &str = r#"[ \t'":=|│]+"#;
 /// The number of lines that an error shows.
 const TAIL_LINES: usize = 12;
+/// The size of the end of a log that is searched for a traceback.
+const MAX_ENDING_BYTES: usize = 1 << 20;
 /// The number of characters at which a message cuts a line.
 const MAX_LINE_LENGTH: usize = 400;
 
@@ -123,6 +128,20 @@ impl Patterns {
         Ok(output)
     }
 
+    /// Returns whether a log has a traceback after which the run did not go on. If the log does not hold the metrics,
+    /// a step or a longer text also shows that it did.
+    pub(super) fn ends_in_traceback(&self, log: &[u8], has_metrics: bool) -> bool {
+        let text = lines::plain_text(&log[log.len().saturating_sub(MAX_ENDING_BYTES)..]);
+        let Some(rest) = traceback::text_after_last(&text) else {
+            return false;
+        };
+        self.parse(rest).is_ok_and(|output| {
+            let has_value = self.metrics.iter().any(|it| !output.values(it).is_empty());
+            let is_quiet = output.counters.is_empty() && lines::ranges(rest).count() <= TAIL_LINES;
+            !has_value && (has_metrics || is_quiet)
+        })
+    }
+
     /// Finds the metrics, labels and counters of a log in one pass.
     fn parse(&self, text: &str) -> Result<Output, String> {
         let mut output = Output::default();
@@ -158,6 +177,18 @@ impl Patterns {
                 matches.check_kinds(name)?;
                 matches.parse_into(name, self.decimal, &mut output)?;
             }
+        }
+        for metric in &self.metrics {
+            let groups = searches
+                .iter()
+                .flat_map(|it| it.pattern.names.iter().zip(&it.numbers));
+            let groups = groups.filter(|(name, _)| *name == metric);
+            let mut values: Vec<_> = groups.flat_map(|(_, matches)| matches.readable()).collect();
+            values.sort_by_key(|found| found.row);
+            let is_shared = !self.labels.is_empty();
+            output
+                .gaps
+                .extend(form::gaps(text, metric, &values, is_shared));
         }
         scanner.finish(&mut output);
         output.sort();

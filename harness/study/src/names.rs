@@ -9,8 +9,9 @@ const FOLDS: &str =
     "fold folds cv cv-fold cv-split kfold k-fold fold-id fold-idx fold-index split split-id";
 const TASKS: &str = "dataset datasets data-set dataset-name dataset-id task tasks task-name task-id env env-id \
     env-name environment game problem benchmark instance";
-const STATES: &str =
-    "state status run-state run-status job-state job-status trial-state trial-status exit-status";
+const STATES: &str = "state status run-state run-status job-state job-status trial-state trial-status solver-status \
+    termination-status termination-condition";
+const EXIT_CODES: &str = "exit-code exitcode exit-status returncode";
 const BOOKKEEPING: &str = "notes note remarks comment comments user tags created updated sweep hostname \
     description commit github source-type source-name experiment-id index index-level-0 unnamed-0 wandb number params";
 
@@ -35,6 +36,25 @@ const METHODS: &str =
 const COUNTERS: &str = "n num nb count number idx id rank ranking params parameters";
 const SPLITS: &str = "train training test val valid validation eval dev";
 
+/// How the cells of a column say whether a run finished.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Convention {
+    /// By words such as `failed`.
+    Words,
+    /// By an exit code, which is 0 on success.
+    ExitCode,
+    /// By a boolean that is true on success.
+    Success,
+    /// By a boolean that is true on failure.
+    Failure,
+}
+
+impl Convention {
+    pub(crate) const fn is_boolean(self) -> bool {
+        matches!(self, Self::Success | Self::Failure)
+    }
+}
+
 /// A name, split into lower-case words.
 #[derive(Debug)]
 pub(crate) struct Name {
@@ -44,6 +64,8 @@ pub(crate) struct Name {
     words: Vec<String>,
     /// The lower-case text before the first separator.
     prefix: String,
+    /// The last part of a nested name such as `result.status`, in the form of manifests.
+    leaf: String,
 }
 
 pub(crate) fn is_in(list: &str, word: &str) -> bool {
@@ -74,6 +96,7 @@ impl Name {
                 .map(str::to_owned)
                 .collect(),
             prefix: prefix.to_lowercase(),
+            leaf: Study::name_of(column.rsplit('.').next().unwrap_or(column)),
         }
     }
 
@@ -188,9 +211,29 @@ impl Name {
         self.has(METHODS)
     }
 
-    /// Returns whether the column says if a run finished.
+    /// Returns how the column says whether a run finished, if it has a usual name for that. The audit examines the
+    /// other columns, but could not tell that all of a method's runs failed.
+    pub(crate) fn convention(&self) -> Option<Convention> {
+        // A nested `state` is usually that of an optimiser or a generator.
+        let is_called = |names| {
+            self.is(names)
+                || is_in(names, &self.leaf) && self.leaf != "state" && !self.is_parameter()
+        };
+        let conventions = [
+            (STATES, Convention::Words),
+            (EXIT_CODES, Convention::ExitCode),
+            ("success succeeded successful", Convention::Success),
+            ("failed crashed", Convention::Failure),
+        ];
+        let (_, convention) = conventions
+            .into_iter()
+            .find(|(names, _)| is_called(names))?;
+        Some(convention)
+    }
+
+    /// Returns whether the column says if a run finished, whatever its cells are.
     pub(crate) fn is_state(&self) -> bool {
-        self.is(STATES)
+        self.convention().is_some_and(|it| !it.is_boolean())
     }
 
     /// Returns whether the column gives the unit of another, as `time_unit` does.

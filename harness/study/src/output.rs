@@ -1,23 +1,25 @@
 //! The numbers and labels that one run printed or wrote.
 
 mod curve;
+mod endings;
 mod folds;
 mod notation;
 mod steps;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use harness_core::manifest::Commas;
-use kit_files::text::decode;
+use kit_files::text::{Text, decode};
 use kit_files::{DecimalSign, Options};
 use serde_json::Value;
 
 pub(crate) use self::curve::{Curve, Query};
+pub(crate) use self::endings::Ending;
 pub(crate) use self::notation::Notation;
 pub(crate) use self::steps::{Counter, Entry, Mention, Steps, keeping_last};
 use super::columns::{Columns, Events, Wanted, is_empty, is_json, number};
 use super::counters::Lengths;
-use super::log::Lines;
+use super::log::{Gap, Lines};
 
 /// Named values in the order in which a script reported them. Each has the index of its row.
 #[derive(Debug, Default)]
@@ -28,6 +30,14 @@ pub(super) struct Output {
     labels: BTreeMap<String, Vec<(usize, String)>>,
     /// The units of those numbers that have one, by column and row.
     units: BTreeMap<String, BTreeMap<usize, String>>,
+    /// The columns in which 0 or 1 has a decimal point, so that it is no boolean.
+    with_points: BTreeSet<String>,
+    /// The names of the nested lists of objects, each with a final dot.
+    lists: BTreeSet<String>,
+    /// The printed lines in which a value was due.
+    pub(super) gaps: Vec<Gap>,
+    /// The remark on a guessed encoding.
+    pub(super) encoding: Option<String>,
     /// How the commas in a printed column were read.
     pub(super) commas: BTreeMap<String, Commas>,
     /// The printed numbers that may be steps. If the study names its `step`, there is no other.
@@ -62,6 +72,9 @@ impl Output {
         let value = number(cell);
         if value.is_some() || is_empty(cell) {
             self.push(name, row, value);
+        }
+        if ["0.0", "1.0"].contains(&cell) {
+            self.with_points.insert(name.to_owned());
         }
         if value.is_some() && cell.ends_with('%') {
             self.push_unit(name, row, "%");
@@ -100,7 +113,8 @@ impl Output {
         let mut table = if Columns::is_binary(bytes) {
             Columns::read(bytes, wanted)?
         } else {
-            let text = decode(bytes, &Options::default())?.text;
+            let Text { text, remark } = decode(bytes, &Options::default())?;
+            output.encoding = remark;
             if is_json(&text) {
                 for (_, document) in documents(&text)? {
                     output.add_json("", &document);
@@ -122,13 +136,6 @@ impl Output {
         Ok(output)
     }
 
-    /// Returns the columns of text, each with its last cell.
-    pub(super) fn last_labels(&self) -> impl Iterator<Item = (&str, &str)> {
-        self.labels
-            .iter()
-            .filter_map(|(name, labels)| Some((name.as_str(), labels.last()?.1.as_str())))
-    }
-
     /// Adds a document. Each object in an array is a row, as in Hugging Face's `log_history`, and arrays of numbers
     /// are columns, as in the history of Keras. The document's own numbers form the last row.
     fn add_json(&mut self, prefix: &str, document: &Value) {
@@ -141,6 +148,7 @@ impl Output {
                 if let Some(cell) = item.as_str() {
                     self.push_cell(name, first + index, cell);
                 } else if item.is_object() {
+                    self.lists.insert(format!("{name}."));
                     self.add_json(name, item);
                 }
             }

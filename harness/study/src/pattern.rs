@@ -55,30 +55,46 @@ impl Pattern {
         names
     }
 
-    /// Returns up to two readings of a name that extend `known`. In the first, earlier parts are shortest. Seeds and
-    /// folds are digits if they can be.
+    /// Returns up to two readings of a name that extend `known`. Earlier parts are shortest in the first, and longest
+    /// in the second. Seeds and folds are digits if they can be.
     pub(crate) fn matches(&self, name: &str, known: &[(String, String)]) -> Vec<Values> {
-        let mut readings = Vec::new();
         for wants_digits in [true, false] {
-            if readings.is_empty() {
-                search(
-                    &self.0,
-                    name,
+            let find = |is_greedy| {
+                let mut readings = Vec::new();
+                let order = Order {
                     wants_digits,
-                    &mut known.to_vec(),
-                    &mut readings,
-                );
+                    is_greedy,
+                };
+                search(&self.0, name, order, &mut known.to_vec(), &mut readings);
+                readings
+            };
+            let mut readings = find(false);
+            if let [first, second] = readings.as_mut_slice() {
+                let longest = find(true).into_iter().find(|other| other != first);
+                *second = longest.unwrap_or_else(|| second.clone());
+            }
+            if !readings.is_empty() {
+                return readings;
             }
         }
-        readings
+        Vec::new()
     }
+}
+
+/// The values that a search tries for a placeholder.
+#[derive(Clone, Copy)]
+struct Order {
+    /// Whether seeds and folds must be digits.
+    wants_digits: bool,
+    /// Whether longer values come first.
+    is_greedy: bool,
 }
 
 /// Adds the ways in which `text` matches `parts` to `readings`, by backtracking. `values` holds the placeholders so far.
 fn search(
     parts: &[Part],
     text: &str,
-    wants_digits: bool,
+    order: Order,
     values: &mut Values,
     readings: &mut Vec<Values>,
 ) {
@@ -99,12 +115,19 @@ fn search(
     };
     if let Some(literal) = literal {
         if let Some(after) = text.strip_prefix(literal.as_str()) {
-            search(rest, after, wants_digits, values, readings);
+            search(rest, after, order, values, readings);
         }
         return;
     }
 
-    for end in (0..=text.len()).filter(|end| text.is_char_boundary(*end)) {
+    let ends = (0..=text.len()).map(|end| {
+        if order.is_greedy {
+            text.len() - end
+        } else {
+            end
+        }
+    });
+    for end in ends.filter(|end| text.is_char_boundary(*end)) {
         let (value, after) = text.split_at(end);
         // Digits are never split, so that `{method}{seed}` reads `sgd12` in one way.
         let is_digit = |c: char| c.is_ascii_digit();
@@ -117,13 +140,13 @@ fn search(
 
         let count = values.len();
         if let Part::Placeholder(name) = part {
-            let is_index = wants_digits && ["seed", "fold"].contains(&name.as_str());
+            let is_index = order.wants_digits && ["seed", "fold"].contains(&name.as_str());
             if value.is_empty() || is_index && !value.chars().all(is_digit) {
                 continue;
             }
             values.push((name.clone(), value.to_owned()));
         }
-        search(rest, after, wants_digits, values, readings);
+        search(rest, after, order, values, readings);
         values.truncate(count);
     }
 }
@@ -159,6 +182,7 @@ mod tests {
         assert_eq!(readings("s{seed}_*", "s1_2024_01"), ["1"]);
         assert_eq!(readings("{seed}", "first"), ["first"]);
         assert_eq!(readings("{a}-{b}", "x-y-z"), ["x y-z", "x-y z"]);
+        assert_eq!(readings("{a}-{b}", "w-x-y-z"), ["w x-y-z", "w-x-y z"]);
         assert_eq!(readings("{a}-{a}", "x-y-x-y"), ["x-y"]);
         assert!(readings("{a}.csv", ".csv").is_empty());
     }

@@ -11,7 +11,7 @@ mod wide;
 use std::path::Path;
 
 use harness_core::Value;
-use harness_core::manifest::{Field, Study};
+use harness_core::manifest::{DataDoubt, Field, Study};
 
 use self::candidate::{Candidate, candidates};
 use crate::columns::{Columns, Wanted, is_empty};
@@ -60,6 +60,8 @@ pub struct Proposal {
     pub finished: Vec<String>,
     /// Those that are taken to mark another run.
     pub unfinished: Vec<String>,
+    /// Whether a file's name matches the pattern in two ways.
+    pub has_ambiguous_names: bool,
     /// The validation metric on which settings are chosen, and whether it can also choose each run's step.
     pub validation: Option<(String, bool)>,
     /// The doubtful choices, one sentence each.
@@ -78,6 +80,7 @@ impl Proposal {
         let files = Files {
             folder: Path::new(""),
             results: &results,
+            splits_at_last: None,
             is_output: &|_| false,
         };
         let (mut columns, _) = files.read(Wanted::ALL)?;
@@ -88,6 +91,13 @@ impl Proposal {
             unconfirmed: std::mem::take(&mut columns.guesses),
             ..Self::default()
         };
+        if let Some(DataDoubt { fact, .. }) = &columns.doubt {
+            proposal.has_ambiguous_names = true;
+            let doubt = format!(
+                "{fact}, and is split at its first separators rather than its last (split-at)."
+            );
+            proposal.unconfirmed.push(doubt);
+        }
         let wide = wide::detect(&columns, path);
         if let Some(wide) = &wide {
             wide.apply(&mut columns, &mut proposal)?;

@@ -1,5 +1,6 @@
 //! Reads a study's metrics from a saved run, and says where each came from.
 
+mod ending;
 mod results;
 
 use std::collections::BTreeSet;
@@ -11,13 +12,15 @@ use harness_core::manifest::Study;
 use harness_core::user_file;
 
 pub(super) use self::results::Reading;
+use super::columns::guessed_encoding;
 use super::failure::Failure;
 use super::log::{self, Patterns, Split};
-use super::names::Name;
 use super::output::{Curve, Output, Query, is_called_in_any_case};
 use super::run_folder::{Call, RunFolder, RunRecord};
-use super::states::State;
 use super::{declared_sign, listed, unknown_column};
+
+/// A metric's curve, with the name and the output of its file.
+type Found<'a> = (&'a str, &'a Output, Curve<'a>);
 
 /// A reader of one saved run.
 pub(super) struct Reader<'a> {
@@ -29,11 +32,46 @@ pub(super) struct Reader<'a> {
 }
 
 impl Reader<'_> {
-    /// Reads the metrics. Each comes from the newest matching file that has it.
+    /// Reads the metrics of a run that nothing marks as failed.
     pub(super) fn read(&self) -> Result<Reading, Failure> {
-        let outputs = self.outputs()?;
-        self.check_state(&outputs)?;
+        let study = self.study;
+        let log = bytes(&self.run.log()).unwrap_or_default();
+        ending::check_traceback(study, self.patterns, &log)?;
+        drop(log);
 
+        let outputs = self.outputs()?;
+        let found = self.curves(&outputs);
+        let mut flags = Vec::new();
+        if self.call.results.is_empty() {
+            ending::check_values(study, &outputs[0].1)?;
+        } else if self.call.selection.is_empty() {
+            // A failed run may lack its metrics, and its status says why.
+            let endings = outputs.iter().flat_map(|(_, output)| output.endings(None));
+            flags = ending::flags(study, endings.collect())?;
+        } else if let Ok([(_, output, curve), ..]) = found.as_deref() {
+            flags = ending::flags(study, output.endings(Some((curve.column, curve.last_row))))?;
+        }
+
+        let mut reading = Reading::new(study, found?);
+        reading.add_flags(flags);
+        for (_, output) in &outputs {
+            reading.notes.extend(ending::gap_notes(study, output));
+            let remark = output.encoding.as_deref().map(guessed_encoding);
+            reading
+                .notes
+                .extend(remark.map(|it| format!("A file of results was {it}.")));
+        }
+        Ok(reading)
+    }
+
+    /// Reads the metrics that a run reported before it failed.
+    pub(super) fn read_partial(&self) -> Result<Reading, Failure> {
+        let outputs = self.outputs()?;
+        Ok(Reading::new(self.study, self.curves(&outputs)?))
+    }
+
+    /// Finds each metric in the newest matching file that has it.
+    fn curves<'o>(&self, outputs: &'o [(String, Arc<Output>)]) -> Result<Vec<Found<'o>>, Failure> {
         let step = self.study.step.as_deref();
         let known: Vec<&str> = outputs
             .iter()
@@ -46,7 +84,7 @@ impl Reader<'_> {
         for field in &self.study.metrics {
             let metric = field.column.as_str();
             let query = query(self.study, metric, &self.call.selection);
-            found.push(find(&outputs, &query)?.ok_or_else(|| absent(metric))?);
+            found.push(find(outputs, &query)?.ok_or_else(|| absent(metric))?);
         }
 
         if let Some(step) = step
@@ -55,23 +93,7 @@ impl Reader<'_> {
         {
             return Err(absent(step));
         }
-        Ok(Reading::new(self.study, found))
-    }
-
-    /// Refuses a file of one run's results that ends by saying that the run failed.
-    fn check_state(&self, outputs: &[(String, Arc<Output>)]) -> Result<(), Failure> {
-        let Some((file, output)) = outputs.first().filter(|_| self.call.selection.is_empty())
-        else {
-            return Ok(());
-        };
-        for (name, word) in output.last_labels() {
-            if Name::new(name).is_state() && State::of(word, self.study) == Some(State::Failed) {
-                return Err(Failure::unreadable(format!(
-                    "{file}: `{name}` is `{word}`, so the run did not finish; if it did, add `finished = {word:?}` to [study]"
-                )));
-            }
-        }
-        Ok(())
+        Ok(found)
     }
 
     /// Parses the log, or else the files of results with their names, newest first.
@@ -176,7 +198,7 @@ fn bytes(file: &Path) -> Result<Vec<u8>, String> {
 fn find<'a>(
     outputs: &'a [(String, Arc<Output>)],
     query: &Query<'_>,
-) -> Result<Option<(&'a str, &'a Output, Curve<'a>)>, Failure> {
+) -> Result<Option<Found<'a>>, Failure> {
     let mut newest = None;
     let mut splits = BTreeSet::new();
     for (file, output) in outputs {

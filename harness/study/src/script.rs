@@ -420,9 +420,10 @@ impl Script {
 
     /// Returns what a crashed run had reported, followed by NaN.
     fn as_diverged(&self, run: &RunFolder, call: &Call, cause: &str) -> (Reading, Outcome) {
-        let partial = run
-            .record()
-            .and_then(|record| self.read(run, &record, call).ok());
+        let partial = run.record().and_then(|record| {
+            self.read_with(run, &record, call, |it| it.read_partial())
+                .ok()
+        });
         let mut reading = partial.unwrap_or_default();
         reading.curves.resize(self.study.metrics.len(), Vec::new());
 

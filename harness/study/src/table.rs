@@ -3,6 +3,7 @@
 mod blanks;
 mod doubts;
 pub(crate) mod files;
+mod flags;
 mod labels;
 mod notes;
 mod repeats;
@@ -63,6 +64,8 @@ pub(crate) struct Table {
     restarts: BTreeMap<(u32, u32), Vec<String>>,
     /// The columns that tell a run's repeated rows apart, and that the study does not name.
     labels: Vec<Column>,
+    /// The unused columns that may mark failed runs.
+    flags: Vec<Column>,
 }
 
 impl Table {
@@ -91,6 +94,7 @@ impl Table {
         let files = Files {
             folder,
             results: &study.results,
+            splits_at_last: study.splits_at_last,
             is_output,
         };
         let is_nested = |name: &str| {
@@ -148,10 +152,21 @@ impl Table {
                 .insert(points[rows[0].setting as usize].clone(), replicates);
         }
 
-        let unfinished = unfinished::remove(&mut table, columns)?;
-        if table.rows.is_empty() {
-            return Err("the table has no finished runs".to_owned());
+        unfinished::check_states(columns, &table.study)?;
+        let statuses = unfinished::statuses(&table.study, &table.rows, columns);
+        let has_steps = table.study.step.is_some();
+        let unfinished = unfinished::remove(&mut table.rows, &statuses, has_steps);
+        if let Some(last) = unfinished.last().filter(|_| table.rows.is_empty()) {
+            let name = &last.column.name;
+            return Err(format!(
+                "the table has no finished runs, according to `{name}`; if that column means something else, {}",
+                table.study.how_to_ignore(name)
+            ));
         }
+        let names = columns.all.iter().map(|column| &column.name);
+        let is_status = |name: &str| statuses.iter().any(|(column, _)| column.name == name);
+        let unused = names.filter(|name| !has_role(&table.study, name) && !is_status(name));
+        table.imported.unused_columns = unused.cloned().collect();
         units::check(&table, columns)?;
 
         let mut start = 0;
@@ -171,7 +186,7 @@ impl Table {
         table.counters = table.read_counters(columns);
         labels::find(&mut table, columns);
         table.imported.unused_folds = table.unused_folds(columns);
-        table.imported.unused_columns = table.unused_columns(columns);
+        table.flags = flags::find(&table, columns);
 
         let notes = Notes {
             table: &table,
@@ -313,14 +328,6 @@ impl Table {
             || self.study.axes.iter().any(|axis| axis.column == name)
     }
 
-    /// Returns the names of the columns that have no role.
-    fn unused_columns(&self, columns: &Columns) -> Vec<String> {
-        let names = columns.all.iter().map(|column| &column.name);
-        let unused =
-            names.filter(|name| !has_role(&self.study, name) && !Name::new(name).is_state());
-        unused.cloned().collect()
-    }
-
     /// Returns a column of folds that the study ignores, although a setting has several runs on one fold.
     fn unused_folds(&self, columns: &Columns) -> Option<String> {
         let column = columns.loaded().find(|column| {
@@ -443,6 +450,11 @@ impl Table {
                 context.scalar(name, length)?;
             }
         }
+        for column in &self.flags {
+            if let Some((name, kind)) = flags::scalar(&self.study, column, run) {
+                context.scalar(&name, kind)?;
+            }
+        }
         let key = run.first().map(|row| (row.setting, row.replicate));
         let restarts = key.and_then(|key| self.restarts.get(&key));
         for name in restarts.into_iter().flatten() {
@@ -464,11 +476,16 @@ fn named_columns(study: &Study) -> impl Iterator<Item = &String> {
     columns.chain(&study.seed).chain(&study.step)
 }
 
+/// Returns whether a study neither names nor ignores a column.
+fn is_unnamed(study: &Study, name: &String) -> bool {
+    !has_role(study, name) && !study.ignore.contains(name)
+}
+
 /// Returns the columns that vary, and that the study neither names nor ignores.
 fn unnamed<'a>(columns: &'a Columns, study: &Study) -> impl Iterator<Item = (&'a Column, Name)> {
     columns
         .loaded()
-        .filter(|column| !has_role(study, &column.name) && !study.ignore.contains(&column.name))
+        .filter(|column| is_unnamed(study, &column.name))
         .filter(|column| column.varies())
         .map(|column| (column, Name::new(&column.name)))
 }

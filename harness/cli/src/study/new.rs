@@ -6,6 +6,7 @@ use anyhow::Result;
 use harness_core::diagnostics;
 use harness_core::manifest::{self, Study};
 use harness_core::shell::quoted;
+use harness_core::user_file::excerpt;
 use harness_project::usage_error;
 use harness_study::Proposal;
 use serde_json::json;
@@ -215,6 +216,9 @@ fn table_keys(file: &str, proposal: &Proposal) -> Vec<String> {
     if let Some(columns) = &proposal.columns {
         keys.push(format!("columns = {}", json!(columns)));
     }
+    if proposal.has_ambiguous_names {
+        keys.push("split-at = \"first\"".to_owned());
+    }
     for (key, words) in [
         ("ignore", &proposal.ignore),
         ("finished", &proposal.finished),
@@ -365,7 +369,8 @@ fn better(higher: Option<bool>) -> &'static str {
 }
 
 fn listed(items: &[impl ToString]) -> String {
-    diagnostics::listed(items.iter().map(ToString::to_string), MAX_LISTED, ", ")
+    let items = items.iter().map(|item| excerpt(&item.to_string()));
+    diagnostics::listed(items, MAX_LISTED, ", ")
 }
 
 /// Formats a TOML array of strings.

@@ -3,11 +3,11 @@
 use super::finding::{Finding, Verdict};
 use super::judge::verdict_of;
 use super::reason::REMEDY;
-use crate::model::{Claim, Concern};
+use crate::model::{Claim, Concern, Rules};
 
 impl Concern {
     /// Returns the end of a cause: another remedy, which may be empty, and the line that accepts the concern.
-    pub(super) fn remedy(self, other: &str) -> String {
+    pub(super) fn remedy(self, rules: &Rules, other: &str) -> String {
         let purpose = match self {
             Self::MissingRuns => "if their absence is unrelated to their results",
             Self::DivergedRuns => "to compare only the runs that finished",
@@ -18,13 +18,12 @@ impl Concern {
             Self::GridEdge => "if it concerns only this grid",
             Self::MeanOfRatios => "if the arithmetic mean itself matters",
         };
-        let name = self.name();
-        format!("{REMEDY}{other}add `accept = \"{name}\"` to the claim {purpose}")
+        format!("{REMEDY}{other}{} {purpose}", rules.how_to_accept(self))
     }
 
     /// Returns the cause of a verdict that is withheld because of a fact.
-    pub(super) fn cause(self, fact: &str, other_remedy: &str) -> String {
-        let remedy = self.remedy(other_remedy);
+    pub(super) fn cause(self, rules: &Rules, fact: &str, other_remedy: &str) -> String {
+        let remedy = self.remedy(rules, other_remedy);
         format!("{fact}, and that could decide the claim{remedy}")
     }
 }
@@ -46,7 +45,7 @@ impl Finding {
             }
             self.verdict = verdict_of(&self.parts);
             if self.verdict == Verdict::Inconclusive && self.cause.is_empty() {
-                self.cause = concern.cause(&fact, other_remedy);
+                self.cause = concern.cause(&claim.rules, &fact, other_remedy);
                 self.raised = Some(concern);
                 return;
             }

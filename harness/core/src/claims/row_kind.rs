@@ -53,6 +53,10 @@ pub enum RowKind {
     Bound(CostBound, Box<Self>),
     /// Says what is unclear about the logs, in its reason.
     Unclear,
+    /// Says which runs an unused column may mark as failed, in its reason.
+    FlagDoubt,
+    /// Says in which unused columns the sides differ, in its reason.
+    FlagNote,
     /// A row under another reading of the logs, with the number of that reading.
     Reading(usize, Box<Self>),
     /// A fact that only another version of the program knows, by its name.
@@ -147,7 +151,7 @@ impl CostKind {
 }
 
 /// The names of the kinds that have no parameter.
-static NAMES: [(RowKind, &str); 16] = [
+static NAMES: [(RowKind, &str); 18] = [
     (RowKind::Claim, ""),
     (RowKind::DoingNothing, DOING_NOTHING),
     (RowKind::Identical, "identical replicates"),
@@ -164,6 +168,8 @@ static NAMES: [(RowKind, &str); 16] = [
     (RowKind::Confirmation, "audit: confirmation"),
     (RowKind::Curve, "audit: weighted mean of the curve"),
     (RowKind::Unclear, "audit: unclear steps"),
+    (RowKind::FlagDoubt, "audit: runs that may have failed"),
+    (RowKind::FlagNote, "audit: columns that differ"),
 ];
 
 impl RowKind {

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use harness_core::claims::{At, Claim, Statistic, Test, Verdict};
+use harness_core::claims::{At, Claim, Concern, Statistic, Test, Verdict};
 use harness_core::manifest::{ExperimentSpec, Manifest, Study};
 use harness_core::tuning::{Quantity, is_pilot};
 use harness_core::{Axes, Outcome, Size, Value};
@@ -391,7 +391,7 @@ impl Wording<'_> {
             return "run that setting until all of its runs reach the target".to_owned();
         }
         if self.manifest.tunes_in_claims() {
-            return "add `accept = \"diverged-runs\"` to the claim".to_owned();
+            return claim.rules.how_to_accept(Concern::DivergedRuns);
         }
         let values = profile.tuned_values(best);
         let entries: Vec<String> = values

@@ -176,6 +176,15 @@ impl<'a> Matches<'a> {
         self.all.last()
     }
 
+    /// Returns the matches that give a value. A regular expression may capture any word.
+    pub(super) fn readable(&self) -> impl Iterator<Item = &Found<'a>> {
+        self.all.iter().filter(|found| {
+            found.text().contains(char::is_numeric)
+                || found.is_blank()
+                || number::parse(found.text(), DecimalSign::Point).is_some()
+        })
+    }
+
     /// Adds a number that is not a metric, such as a step.
     pub(super) fn add(&mut self, found: Found<'a>) {
         self.all.push(found);

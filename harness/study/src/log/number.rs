@@ -1,7 +1,10 @@
 //! Finds where a printed number begins and ends.
 
+use std::sync::LazyLock;
+
 use kit_files::DecimalSign;
 use kit_files::number::{Evidence, evidence, plain, value};
+use regex::Regex;
 
 use super::unit::is_duration;
 
@@ -11,12 +14,13 @@ const WRAPPER: &str =
 /// Further groups of digits, or the digits after a decimal comma.
 const GROUPS: &str = "(?:[,_\u{a0}\u{202f}][0-9]+)*";
 
-/// Returns a regular expression with one group, for [`parse`]. Unless `is_grouped`, a comma ends the number.
+/// Returns a regular expression with one group, for [`parse`]. Unless `is_grouped`, a comma ends the number. Julia
+/// prints single precision as `2.5f-3` and `NaN32`.
 pub(super) fn expression(is_grouped: bool) -> String {
     let groups = if is_grouped { GROUPS } else { "" };
     let digits =
-        format!(r"(?:[0-9]+{groups}\.?[0-9]*|\.[0-9]+)(?:[eE][-+−]?[0-9]+|[kKM](?-u:\b))?");
-    let bare = format!(r"[-+−]?(?:{digits}|(?:(?i:nan|inf(?:inity)?)|None|null)(?-u:\b))");
+        format!(r"(?:[0-9]+{groups}\.?[0-9]*|\.[0-9]+)(?:[eEf][-+−]?[0-9]+|[kKM](?-u:\b))?");
+    let bare = format!(r"[-+−]?(?:{digits}|(?:(?i:nan|inf(?:inity)?)[0-9]*|None|null)(?-u:\b))");
     format!(r"{WRAPPER}(\[+ *{bare} *\]|{bare})")
 }
 
@@ -36,9 +40,35 @@ pub(super) fn continues(number: &str, rest: &str) -> bool {
     let product = rest.trim_start().strip_prefix(['×', 'x', '*']);
     separated.is_some_and(|rest| rest.starts_with(is_digit))
         || product.is_some_and(|rest| rest.trim_start().starts_with("10"))
-        || ["D-", "D+"].iter().any(|mark| rest.starts_with(mark))
+        || has_attached_digits(rest)
         || is_grouped_by_space(number, rest)
         || is_duration(rest)
+}
+
+/// Returns whether the word that is attached to a number has digits, as in `1.5D-03`, `3//4` or `0x1p3`. A unit has
+/// none. `1.#INF` is no number either.
+fn has_attached_digits(rest: &str) -> bool {
+    let is_end = |c: char| c.is_whitespace() || c.is_control() || ",;:=|│()[]<>'\"±%/".contains(c);
+    let rest = rest.strip_prefix("//").unwrap_or(rest);
+    let (word, after) = rest.split_at(rest.find(is_end).unwrap_or(rest.len()));
+
+    // The word may be a spread or the next name. A library's message, with its time, may also interrupt a progress bar.
+    let time = after.strip_prefix(' ').and_then(|time| time.get(..3));
+    let is_other = word.starts_with("+-")
+        || after.starts_with([':', '='])
+        || time.is_some_and(|time| time.starts_with(char::is_numeric) && time.ends_with(':'));
+    word.starts_with('#') || word.contains(char::is_numeric) && !is_other
+}
+
+/// Returns whether a text starts with a finite number.
+pub(super) fn starts_finite(text: &str) -> bool {
+    static START: LazyLock<Regex> = LazyLock::new(|| {
+        Regex::new(&format!("^{}", expression(false))).expect("the expression is valid")
+    });
+    let number = START.captures(text).and_then(|groups| groups.get(1));
+    number
+        .and_then(|it| parse(it.as_str(), DecimalSign::Point))
+        .is_some_and(f64::is_finite)
 }
 
 /// Returns whether a short integer has a space and a group of three digits after it.
@@ -60,6 +90,12 @@ fn unwrapped(text: &str) -> (String, &'static str) {
     let bare = inner
         .trim_matches(['[', ']', ')', ',', ' ', '%'])
         .replace('_', "");
+    let word = bare.trim_end_matches(char::is_numeric);
+    if word.parse::<f64>().is_ok_and(|value| !value.is_finite()) {
+        return (word.to_owned(), "");
+    }
+
+    let bare = bare.replace('f', "e");
     for (suffix, exponent) in [('k', "e3"), ('K', "e3"), ('M', "e6")] {
         if let Some(digits) = bare.strip_suffix(suffix) {
             return (digits.to_owned(), exponent);

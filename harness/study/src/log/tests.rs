@@ -52,6 +52,11 @@ fn numbers_are_read_as_people_print_them_or_refused() {
         ("tensor([[3.]])", 3.0),
         ("np.float64(0.5)", 0.5),
         ("1.2k", 1200.0),
+        ("2.5f-3", 0.0025),
+        ("0.5f0", 0.5),
+        ("-Inf16", f64::NEG_INFINITY),
+        ("0.5+-0.1", 0.5),
+        ("0.5±0.1", 0.5),
         ("12MB", 12.0),
         ("97.5%.", 97.5),
     ] {
@@ -71,6 +76,15 @@ fn numbers_are_read_as_people_print_them_or_refused() {
         "1 day, 0:00:05",
         "2 × 10^-3",
         "1.5D-03",
+        "1.5d3",
+        "1.5Q+02",
+        "0.15-100",
+        "2.5*^-7",
+        "10^-3",
+        "10⁻³",
+        "3//4",
+        "0x1.8p3",
+        "1.#INF",
     ] {
         assert!(
             values(&format!("loss: {text}"))
@@ -337,4 +351,133 @@ fn a_log_may_be_in_any_encoding() {
     for log in [utf16.collect(), b"pr\xe9cision: 1".to_vec()] {
         assert_eq!(Vec::from_iter(names(&log)), ["précision"]);
     }
+}
+
+fn patterns(pattern: &str) -> Patterns {
+    let (mut study, mut metric) = (Study::default(), Field::default());
+    metric.column = "loss".to_owned();
+    study.metrics = vec![metric];
+    study
+        .patterns
+        .extend((!pattern.is_empty()).then(|| pattern.to_owned()));
+    let labels = Vec::from_iter(pattern.contains("{method}").then(|| "method".to_owned()));
+    Patterns::new(&study, &labels).unwrap()
+}
+
+/// Returns the words that stand where a last value was due. `;` ends a line.
+fn final_gaps(pattern: &str, log: &str) -> Vec<String> {
+    let output = patterns(pattern)
+        .read(log.replace(';', "\n").as_bytes())
+        .unwrap();
+    let gaps = output.gaps.iter().filter(|gap| gap.is_final);
+    gaps.map(|gap| gap.word.clone()).collect()
+}
+
+#[test]
+fn a_last_line_without_a_readable_value_is_found_whatever_it_says() {
+    for word in [
+        "NA", "∞", "*******", "<NA>", "missing", "#NUM!", "qNaN", "-", "overflow",
+    ] {
+        for (pattern, line) in [
+            ("", "loss: X"),
+            ("", "loss X"),
+            ("", "iter N  residual X  loss X  time N.5"),
+            ("", "{'step': N, 'loss': X}"),
+            ("", "12:0N:59 INFO | epoch=N | loss=X |"),
+            (
+                "Average loss: {loss}, acc",
+                "Test set: Average loss: X, acc 0.N",
+            ),
+            ("^{step} {loss}", "  N   X   0.N"),
+            ("iter {step} {loss}", "iter N X"),
+            (r"loss (?P<loss>[0-9.]+)", "epoch N loss X"),
+            (r"loss (?P<loss>\S+)", "epoch N loss X"),
+        ] {
+            let lines = [("1", "0.5"), ("2", "0.25"), ("3", word)];
+            let log = lines.map(|(step, value)| {
+                line.replace("INFO", "info")
+                    .replace('N', step)
+                    .replace('X', value)
+            });
+            assert_eq!(final_gaps(pattern, &log.join(";")), [word], "{log:?}");
+        }
+    }
+
+    for (pattern, log, word) in [
+        ("", "loss: tensor(0.5);loss: not a number", "not"),
+        ("", "ep 1 loss = 0.5;ep 2 loss =", "loss"),
+        (
+            "",
+            "ep 0 loss: n/a;ep 1 loss: 0.5;ep 2 loss: 0.4;ep 3 loss: n/a",
+            "n/a",
+        ),
+        (
+            "",
+            "ep 1 loss: -;ep 2 loss: 0.5;ep 3 loss: -;ep 4 loss: -",
+            "-",
+        ),
+        (r"loss (?P<loss>[0-9.]+)", "loss 0.5;loss nan", "nan"),
+        (
+            "{method} loss {loss}",
+            "a loss 2;a loss NA;b loss 2;b loss 1",
+            "NA",
+        ),
+    ] {
+        assert_eq!(final_gaps(pattern, log), [word], "{log}");
+    }
+}
+
+#[test]
+fn other_lines_with_a_metrics_name_are_no_gaps() {
+    for (pattern, log) in [
+        (
+            "",
+            "ep 1 loss: n/a;ep 2 loss: 0.5;ep 3 loss: n/a;ep 4 loss: 0.4;ep 5 loss: n/a",
+        ),
+        ("", "loss 0.5;loss curve saved to disk"),
+        ("", "Epoch 1 loss 0.5;Epoch 1 loss did not improve"),
+        ("", "epoch 1 loss: 0.5;plotting the loss: done"),
+        ("", "epoch loss;epoch 1 loss 0.5;val_loss NA"),
+        (
+            "",
+            "9/9 - 0s - loss: 0.5;Epoch 2: loss did not improve from 0.5",
+        ),
+        ("loss {loss} (test)", "loss 0.5 (test);loss -0.4 (train)"),
+        ("Fold 1: loss {loss}", "Fold 1: loss 0.5;Fold 2: loss nan"),
+        ("^{step} {loss}", "1 0.5;2 0.4;all done;2 steps were made"),
+    ] {
+        assert_eq!(final_gaps(pattern, log), [""; 0], "{log}");
+    }
+}
+
+#[test]
+fn only_a_traceback_after_which_nothing_went_on_ends_a_run() {
+    let python = "Traceback (most recent call last):\n  File \"t.py\", line 3, in <module>\n    loss = 1 / n\nValueError: loss 9 is bad\n";
+    let ranked = python
+        .lines()
+        .flat_map(|line| ["[rank0]: ", line, "\n"])
+        .collect::<String>();
+    let chained = "\nDuring handling of the above exception, another exception occurred:\n\n";
+    let has_crashed = |end: &str, has_metrics| {
+        patterns("").ends_in_traceback(format!("loss 2\n{end}").as_bytes(), has_metrics)
+    };
+
+    for end in [
+        python,
+        &ranked,
+        &format!("\r 40%|██ | 4/10{python}exit code 1\n"),
+        "ERROR: LoadError: DomainError\nStacktrace:\n [1] top-level scope\ndone\n",
+        "Error in solve(a): singular\nExecution halted\n",
+        "run.sh: line 2: 81 Segmentation fault ./solve\n",
+    ] {
+        assert!(has_crashed(end, true) && has_crashed(end, false), "{end}");
+    }
+    for end in [
+        "Set HYDRA_FULL_ERROR=1 for a complete stack trace.\n",
+        &format!("{python}loss 1\n"),
+        &format!("Exception ignored in: <function Loader.__del__>\n{python}{chained}{python}"),
+    ] {
+        assert!(!has_crashed(end, true) && !has_crashed(end, false), "{end}");
+    }
+    assert!(!has_crashed(&format!("{python}epoch 2\n"), false));
 }

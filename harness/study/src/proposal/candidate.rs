@@ -1,10 +1,14 @@
 //! The columns that can have a role.
 
+use std::collections::BTreeSet;
+
 use crate::columns::{Column, Columns, is_empty, is_failure, is_summary, number};
 use crate::names::Name;
 
 /// The number of cells from which a column's type is decided.
 const SAMPLE: usize = 1000;
+/// The number of characters of the longest list that can be a value of an axis.
+const MAX_LIST_LENGTH: usize = 100;
 
 /// A column that is neither empty nor bookkeeping.
 pub(super) struct Candidate<'a> {
@@ -48,6 +52,30 @@ impl<'a> Candidate<'a> {
         self.name.higher_is_better()
     }
 
+    /// Returns whether the column is neither bookkeeping, a status nor a series of results in each cell.
+    fn could_have_role(&self) -> bool {
+        let is_status = self.name.convention().is_some() && !self.is_result();
+        !self.name.is_incidental() && !is_status && !self.holds_series()
+    }
+
+    /// Returns whether the cells are lists of results. A list that is a setting, such as `[64, 64]`, is short, and has
+    /// no fractions unless rows share it.
+    fn holds_series(&self) -> bool {
+        let cells = self
+            .column
+            .cells()
+            .filter(|cell| !is_empty(cell))
+            .take(SAMPLE);
+        if self.is_numeric || !cells.clone().all(|cell| cell.starts_with(['[', '('])) {
+            return false;
+        }
+        let distinct: BTreeSet<&str> = cells.clone().collect();
+        let is_measured = !self.name.is_setting()
+            && distinct.len() == cells.count()
+            && distinct.iter().all(|cell| cell.contains('.'));
+        is_measured || distinct.iter().any(|cell| cell.len() > MAX_LIST_LENGTH)
+    }
+
     pub(super) fn is_integer(&self) -> bool {
         let mut values = self.column.cells().filter_map(number);
         values.all(|value| value.fract() == 0.0)
@@ -64,7 +92,7 @@ fn looks_numeric(cell: &str) -> bool {
 
 pub(super) fn candidates(columns: &Columns) -> Vec<Candidate<'_>> {
     filled(columns)
-        .filter(|candidate| candidate.is_placeholder || !candidate.name.is_incidental())
+        .filter(|candidate| candidate.is_placeholder || candidate.could_have_role())
         .collect()
 }
 

@@ -59,6 +59,10 @@ impl Reading {
         reading
     }
 
+    pub(super) fn add_flags(&mut self, scalars: Vec<(String, f64)>) {
+        self.doubts.scalars.extend(scalars);
+    }
+
     fn add_lengths(&mut self, study: &Study, output: &Output, curve: &Curve<'_>) {
         self.lengths.extend(output.lengths.clone());
         self.lengths

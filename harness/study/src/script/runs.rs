@@ -18,6 +18,17 @@ impl Script {
         record: &RunRecord,
         call: &Call,
     ) -> Result<Reading, Failure> {
+        self.read_with(run, record, call, |reader| reader.read())
+    }
+
+    /// Reads a saved run in the given way, and adds the notes of its record.
+    pub(super) fn read_with(
+        &self,
+        run: &RunFolder,
+        record: &RunRecord,
+        call: &Call,
+        read: impl FnOnce(&Reader<'_>) -> Result<Reading, Failure>,
+    ) -> Result<Reading, Failure> {
         let reader = Reader {
             study: &self.study,
             patterns: &self.patterns,
@@ -25,7 +36,7 @@ impl Script {
             record,
             call,
         };
-        let mut reading = reader.read()?;
+        let mut reading = read(&reader)?;
 
         match &record.notes {
             Some(notes) => reading.notes.extend_from_slice(notes),
@@ -72,13 +83,20 @@ impl Script {
         let is_cheap_retry = record.rejected_by == Some(self.reading_keys())
             && record.duration <= budget(Duration::ZERO);
         let is_uncollected = record.call.results != call.results && self.is_shared(&call.results);
-        match self.outcome(run, record, call) {
-            Err(Failure::Unreadable(_)) if !is_fresh && is_cheap_retry || is_uncollected => {
-                run.amend(|record| record.is_revoked = true)?;
-                self.saved_or_new(run, call, callbacks)
-            }
-            result => result,
+        let may_retry_crash = !is_fresh && record.crash.is_none() && !self.study.failures_diverge;
+        let result = self.outcome(run, record, call);
+        let is_retried = match &result {
+            Err(Failure::Unreadable(_)) => !is_fresh && is_cheap_retry || is_uncollected,
+            // A crash that a wrapper has hidden runs again, like any other.
+            Err(failure) if failure.traceback().is_some() => may_retry_crash,
+            Err(Failure::Crash(_)) => may_retry_crash && is_cheap_retry,
+            _ => false,
+        };
+        if !is_retried {
+            return result;
         }
+        run.amend(|record| record.is_revoked = true)?;
+        self.saved_or_new(run, call, callbacks)
     }
 
     /// Makes a run and reads it. A script may catch its own lack of memory and end without results, so such a run is
@@ -99,7 +117,9 @@ impl Script {
         let had_company = record.had_company;
         match self.outcome(run, record, call) {
             // Until some run has been read, the study's names are the likelier cause.
-            Err(Failure::Unreadable(_)) if had_company && self.first.has_succeeded() => {
+            Err(Failure::Unreadable(_) | Failure::Crash(_))
+                if had_company && self.first.has_succeeded() =>
+            {
                 run.discard();
                 let result = self.outcome(run, launch(true)?, call);
                 result.inspect(|_| self.warn_once(CROWDED, callbacks))
@@ -134,6 +154,9 @@ impl Script {
         // If the record cannot be updated, that check or a retry is skipped.
         drop(run.finish(&record));
 
-        result.map_err(|failure| self.with_details(failure, run, call))
+        result.map_err(|failure| match failure.traceback() {
+            Some(cause) => self.diagnose(cause, run, call),
+            None => self.with_details(failure, run, call),
+        })
     }
 }

@@ -9,7 +9,11 @@ use super::{Row, Table, runs};
 use crate::columns::Columns;
 
 pub(super) fn add(table: &mut Table, columns: &Columns, points: &[Axes]) {
-    let doubts = [spelling(table, points), copies(table, columns)];
+    let doubts = [
+        columns.doubt.clone(),
+        spelling(table, points),
+        copies(table, columns),
+    ];
     table.imported.doubts.extend(doubts.into_iter().flatten());
 }
 

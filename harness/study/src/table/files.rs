@@ -4,10 +4,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::{Path, PathBuf};
 
+use harness_core::manifest::DataDoubt;
 use harness_core::user_file;
 
 use super::subfolders;
-use crate::columns::{Columns, Events, Subfolder, Wanted};
+use crate::columns::{Columns, Events, Subfolder, Wanted, number};
 use crate::pattern::{Pattern, Values};
 use crate::{READERS, listed};
 
@@ -21,6 +22,8 @@ pub(crate) struct Files<'a> {
     /// The folder that `results` is relative to.
     pub(crate) folder: &'a Path,
     pub(crate) results: &'a str,
+    /// The study's `split-at`.
+    pub(crate) splits_at_last: Option<bool>,
     /// Whether a path is the study's own output, which no wildcard matches.
     pub(crate) is_output: &'a dyn Fn(&Path) -> bool,
 }
@@ -68,7 +71,8 @@ impl Files<'_> {
         mut wanted: Wanted<'_>,
         hasher: &mut blake3::Hasher,
     ) -> Result<Columns, String> {
-        let (sources, remarks) = self.sources()?;
+        let mut doubt = None;
+        let sources = self.sources(&mut doubt)?;
         wanted.is_run = true;
 
         let mut table = Columns::default();
@@ -101,17 +105,14 @@ impl Files<'_> {
             hasher.update(path.as_os_str().as_encoded_bytes());
         }
         table.placeholders = Pattern::new(self.results).placeholders();
-        let guesses = remarks.iter().map(|remark| format!("{remark} (results)."));
-        table.guesses.extend(guesses);
-        table.remarks.extend(remarks);
+        table.doubt = doubt;
         Ok(table)
     }
 
-    /// Returns the sources by path, and remarks on the pattern.
-    fn sources(&self) -> Result<(BTreeMap<PathBuf, Source>, Vec<String>), String> {
+    /// Returns the sources by path. `doubt` receives the first name that has two readings.
+    fn sources(&self, doubt: &mut Option<DataDoubt>) -> Result<BTreeMap<PathBuf, Source>, String> {
         let mut sources = BTreeMap::<PathBuf, Source>::new();
-        let mut remarks = Vec::new();
-        for (path, values) in self.expand(&mut remarks)? {
+        for (path, values) in self.expand(doubt)? {
             if self.folder.join(&path).is_dir() {
                 let events = self.events_below(&path)?;
                 sources.insert(path, Source { values, events });
@@ -129,11 +130,11 @@ impl Files<'_> {
         }
 
         subfolders::name(sources.values_mut().map(|run| &mut run.events).collect());
-        Ok((sources, remarks))
+        Ok(sources)
     }
 
     /// Returns the paths that match, in order.
-    fn expand(&self, remarks: &mut Vec<String>) -> Result<Vec<(PathBuf, Values)>, String> {
+    fn expand(&self, doubt: &mut Option<DataDoubt>) -> Result<Vec<(PathBuf, Values)>, String> {
         let root = if self.results.starts_with('/') {
             "/"
         } else {
@@ -141,7 +142,7 @@ impl Files<'_> {
         };
         let mut paths = vec![(PathBuf::from(root), Values::new())];
         for part in self.results.split('/').filter(|part| !part.is_empty()) {
-            paths = self.expand_part(&paths, part, remarks)?;
+            paths = self.expand_part(&paths, part, doubt)?;
         }
         Ok(paths)
     }
@@ -151,7 +152,7 @@ impl Files<'_> {
         &self,
         parents: &[(PathBuf, Values)],
         part: &str,
-        remarks: &mut Vec<String>,
+        doubt: &mut Option<DataDoubt>,
     ) -> Result<Vec<(PathBuf, Values)>, String> {
         let pattern = Pattern::new(part);
         let mut next = Vec::new();
@@ -172,13 +173,14 @@ impl Files<'_> {
             } else {
                 for entry in self.entries(path)? {
                     let name = entry.file_name().unwrap_or_default().to_string_lossy();
-                    let readings = pattern.matches(&name, values);
-                    if readings.len() > 1 && remarks.is_empty() {
-                        remarks.push(ambiguity_remark(&name, part, &readings[0]));
+                    let mut readings = pattern.matches(&name, values);
+                    if readings.len() > 1 && self.splits_at_last.is_none() {
+                        doubt.get_or_insert_with(|| two_readings(&name, part, &readings));
                     }
-                    if let Some(values) = readings.into_iter().next() {
-                        next.push((entry.clone(), values));
+                    if self.splits_at_last != Some(true) {
+                        readings.truncate(1);
                     }
+                    next.extend(readings.pop().map(|values| (entry.clone(), values)));
                     seen.get_or_insert(entry);
                 }
             }
@@ -260,14 +262,24 @@ impl Files<'_> {
     }
 }
 
-fn ambiguity_remark(name: &str, part: &str, reading: &Values) -> String {
-    let values = reading
-        .iter()
-        .map(|(name, value)| format!("{name}={value}"));
-    format!(
-        "`{name}` matches `{part}` in two ways, and is read as {}",
-        listed(values, 9, ", ")
-    )
+/// Describes a name with a first and a last reading. The one with more numbers is likelier, so its remedy comes first.
+fn two_readings(name: &str, part: &str, readings: &[Values]) -> DataDoubt {
+    let mut remedies: Vec<_> = ["first", "last"].into_iter().zip(readings).collect();
+    remedies.sort_by_key(|(_, reading)| {
+        let values = reading.iter();
+        values.filter(|(_, value)| number(value).is_none()).count()
+    });
+    let remedies = remedies.into_iter().map(|(word, reading)| {
+        let values = reading
+            .iter()
+            .map(|(name, value)| format!("{name}={value}"));
+        let values = listed(values, 9, " ");
+        format!("`split-at = \"{word}\"` to [study] for {values}")
+    });
+    DataDoubt {
+        fact: format!("`{name}` matches `{part}` in two ways"),
+        remedy: format!("add {}", listed(remedies, 2, ", or ")),
+    }
 }
 
 /// Returns the subfolder of a run that holds a file.

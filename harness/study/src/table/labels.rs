@@ -3,7 +3,6 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use harness_core::manifest::DataDoubt;
-use serde_json::json;
 
 use super::{Row, Table, runs, steps, unnamed};
 use crate::columns::{Column, Columns, number};
@@ -29,8 +28,10 @@ pub(super) fn find(table: &mut Table, columns: &Columns) {
 
         // A number that changes with a finer counter is logged, as a scheduled learning rate is.
         let count = count_labels(table, column, if is_text { &[] } else { &counters });
-        if count > MAX_READINGS || divides_runs(table, column, name) {
-            doubts.push(doubt(&column.name));
+        if count > MAX_READINGS {
+            doubts.push(doubt(table, &column.name, false));
+        } else if divides_runs(table, column, name) {
+            doubts.push(doubt(table, &column.name, is_outcome(table, name)));
         } else if count > 0 {
             labels.push((*column).clone());
         }
@@ -39,14 +40,29 @@ pub(super) fn find(table: &mut Table, columns: &Columns) {
     table.imported.doubts.extend(doubts);
 }
 
-fn doubt(name: &str) -> DataDoubt {
+/// Describes a column that may be a setting. The likelier remedy comes first.
+fn doubt(table: &Table, name: &str, is_outcome: bool) -> DataDoubt {
+    let ignore = table.study.how_to_ignore(name);
     DataDoubt {
         fact: format!("a setting's rows differ in `{name}`, which the study does not name"),
-        remedy: format!(
-            "add `{name}` to `axes`, or add `ignore = {}` to [study] to pool them",
-            json!(name)
-        ),
+        remedy: if is_outcome {
+            format!(
+                "{ignore} if training produced its values, or add `{name}` to `axes` if you chose them"
+            )
+        } else {
+            format!("add `{name}` to `axes`, or {ignore} to pool them")
+        },
     }
+}
+
+/// Returns whether a column that divides a setting's runs is more likely their outcome, as `final_lr` is. If settings
+/// share their seeds, the values of a further axis would share them too.
+fn is_outcome(table: &Table, name: &Name) -> bool {
+    let mut seeds = runs(&table.rows).map(|run| run[0].replicate);
+    let mut seen = BTreeSet::new();
+    !name.is_task()
+        && !name.is_parameter()
+        && (name.has("final last best") || !seeds.all(|seed| seen.insert(seed)))
 }
 
 /// Returns the number of values by which a column tells apart the rows of one run and step. It is 0 unless they recur

@@ -3,11 +3,14 @@
 use std::collections::BTreeMap;
 
 use harness_core::Axes;
+use harness_core::user_file::excerpt;
 
 use super::doubts::equal_runs;
+use super::unfinished::Removed;
 use super::{Row, Table, last_step, runs, steps};
 use crate::columns::Columns;
 use crate::listed;
+use crate::states::State;
 
 /// The number of runs that one note names.
 const MAX_NAMED: usize = 50;
@@ -23,10 +26,14 @@ pub(super) struct Notes<'a> {
 }
 
 impl Notes<'_> {
-    pub(super) fn all(&self, unfinished: &[(Row, &str)]) -> Vec<String> {
-        let unfinished = unfinished
-            .iter()
-            .map(|(row, state)| format!("{}, {state}", self.name(row)));
+    pub(super) fn all(&self, unfinished: &[Removed<'_>]) -> Vec<String> {
+        let unfinished = unfinished.iter().map(|Removed { row, column }| {
+            let (run, cell) = (self.name(row), excerpt(column.cell(row.index)));
+            match State::usual(&cell) {
+                Some(_) => format!("{run}, {cell}"),
+                None => format!("{run}, {}={cell}", column.name),
+            }
+        });
 
         let mut notes = vec![
             note("On reading", self.columns.remarks.iter().cloned()),

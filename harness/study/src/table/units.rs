@@ -3,7 +3,6 @@
 use std::collections::BTreeMap;
 
 use harness_core::user_file::excerpt;
-use serde_json::json;
 
 use super::{Table, unnamed};
 use crate::columns::{Column, Columns, Partition, number, refine};
@@ -51,9 +50,9 @@ pub(super) fn check(table: &Table, columns: &Columns) -> Result<(), String> {
         }
         for column in &units {
             if let Some(rows) = first_change(rows.clone(), &tasks, |row| column.cell(row)) {
-                let (problem, name) = (describe(column, rows), json!(column.name));
+                let (problem, remedy) = (describe(column, rows), study.how_to_ignore(&column.name));
                 return Err(format!(
-                    "{problem}, or add `ignore = {name}` to [study] if that column means something else"
+                    "{problem}, or {remedy} if that column means something else"
                 ));
             }
         }

@@ -3,13 +3,14 @@
 use std::fmt::Write as _;
 
 use super::assert_contains;
+use super::remedies::suggested;
 use crate::own_programs::Folder;
 
-const SEEDED: &str = "axes = 'method'\nseed = 'seed'";
+pub(super) const SEEDED: &str = "axes = 'method'\nseed = 'seed'";
 
 /// Returns a study of a table that has these rows for each of four seeds. `S` is the seed, and `~` a few digits that
 /// depend on it and on the row.
-fn table(header: &str, rows: &[&str]) -> Folder {
+pub(super) fn table(header: &str, rows: &[&str]) -> Folder {
     let mut text = format!("{header}\n");
     for seed in 0..4 {
         for (index, row) in rows.iter().enumerate() {
@@ -24,7 +25,7 @@ fn table(header: &str, rows: &[&str]) -> Folder {
 }
 
 /// Runs a study that claims "a beats b", and returns all that it prints, without line breaks.
-fn judged(folder: &Folder, keys: &str) -> String {
+pub(super) fn judged(folder: &Folder, keys: &str) -> String {
     let start = "schema = 2\npaper.title = 'Doubts'\n[[claim]]\ntest = 'a beats b'\n[study]\nmetrics.loss = 'lower'";
     let results = if keys.contains("results") {
         ""
@@ -112,7 +113,7 @@ fn an_unknown_state_is_refused_until_the_study_declares_it() {
     );
 
     let folder = study("evicted");
-    let remedy = r#"unfinished = ["evicted"]"#;
+    let remedy = r#"unfinished = "evicted""#;
     assert_contains(&judged(&folder, SEEDED), &["line 3: `evicted`", remedy]);
     assert_contains(
         &judged(&folder, &format!("{SEEDED}\n{remedy}")),
@@ -124,7 +125,7 @@ fn an_unknown_state_is_refused_until_the_study_declares_it() {
     folder.succeed(&["new", "other", "--results", "runs.csv"]);
     assert_contains(
         &super::read(&folder, "other/paper.toml"),
-        &[remedy, "unconfirmed"],
+        &[r#"unfinished = ["evicted"]"#, "unconfirmed"],
     );
 }
 
@@ -210,4 +211,73 @@ fn check_names_a_clock_that_restarts() {
         output.contains("`seconds`") && !output.contains("failed cells"),
         "{output}"
     );
+}
+
+#[test]
+fn an_outcome_of_training_is_first_offered_to_ignore() {
+    let rows = ["a,S,0.1,1~", "a,1S,0.01,1~", "b,S,0.1,8~", "b,1S,0.01,8~"];
+    let folder = table("method,seed,lr_at_end,loss", &rows);
+    // The remedy must not repeat a key that the study has.
+    let message = judged(&folder, &format!("{SEEDED}\nignore = 'host'"));
+    assert_contains(&message, &["to resolve this, replace `ignore`"]);
+    let remedy = suggested(&message, "ignore");
+    assert_eq!(remedy, r#"ignore = ["host", "lr_at_end"]"#);
+    assert_contains(
+        &judged(&folder, &format!("{SEEDED}\n{remedy}")),
+        &["C1 reproduced"],
+    );
+}
+
+#[test]
+fn a_file_name_with_two_readings_gets_no_verdict_until_one_is_chosen() {
+    let folder = Folder::new();
+    for (name, loss) in [("a-1", 5), ("a-fast-1", 1), ("b-1", 3)] {
+        let rows = format!("seed,loss\n0,{loss}.1\n1,{loss}.2{loss}\n2,{loss}.0{loss}\n");
+        folder.write(&format!("{name}.csv"), &rows);
+    }
+    let keys = "results = '{method}-{depth}.csv'\naxes = ['method', 'depth']\nseed = 'seed'";
+    let message = judged(&folder, keys);
+    assert_contains(&message, &["C1 inconclusive", "`a-fast-1.csv` matches"]);
+    let remedy = suggested(&message, "split-at");
+    assert_contains(
+        &judged(&folder, &format!("{keys}\n{remedy}")),
+        &["C1 not reproduced", "a-fast 3 1.11"],
+    );
+
+    folder.succeed(&["new", "other", "--results", "{method}-{depth}.csv"]);
+    assert_contains(
+        &super::read(&folder, "other/paper.toml"),
+        &["split-at = \"first\"", "two ways"],
+    );
+}
+
+#[test]
+fn a_guessed_encoding_is_named() {
+    let folder = Folder::new();
+    let rows = b"method,seed,loss\na,0,1\nb,0,2\ngr\xf6\xdfer,0,3\n";
+    std::fs::write(folder.path().join("runs.csv"), rows).expect("a file");
+    assert_contains(&judged(&folder, SEEDED), &["read as windows-1252"]);
+}
+
+#[test]
+fn new_takes_no_list_of_results_for_an_axis() {
+    let long = format!("\"{:?}\"", Vec::from_iter(0..200));
+    for (list, is_axis) in [
+        (&*long, false),
+        ("\"[0~, 1~]\"", false),
+        ("\"[64, 6S]\"", true),
+    ] {
+        let folder = table(
+            "shape,loss",
+            &[&format!("{},1~", list.replacen("0,", "S,", 1))],
+        );
+        let printed = folder.succeed(&["new", "other", "--results", "runs.csv"]);
+        let manifest = super::read(&folder, "other/paper.toml");
+        assert_eq!(
+            manifest.contains("axes = [\"shape\"]"),
+            is_axis,
+            "{manifest}"
+        );
+        assert!(printed.len() + manifest.len() < 1500, "{printed}");
+    }
 }

@@ -5,6 +5,7 @@ mod audit;
 mod data;
 mod doubts;
 mod editing;
+mod failed_runs;
 mod files;
 mod first_run;
 mod isolation;

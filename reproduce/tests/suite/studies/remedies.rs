@@ -281,3 +281,77 @@ fn every_suggested_pattern_reads_the_held_out_loss() {
         logs.assert_remedy(["pattern", ""], "C1 reproduced");
     }
 }
+
+#[test]
+fn a_remedy_keeps_what_the_claim_already_accepts() {
+    let mut logs = Logs::new("", "accept = 'peak'", |side, seed, _| {
+        format!("loss {}", 10 * seed + side)
+    });
+    logs.claim = suggested(&logs.run(), "accept").to_owned();
+    assert_eq!(logs.claim, r#"accept = ["peak", "constant-difference"]"#);
+    assert_contains(&logs.run(), &["C1 reproduced"]);
+}
+
+#[test]
+fn a_log_that_ends_badly_gives_no_result_although_its_command_succeeds() {
+    let traceback =
+        "Traceback (most recent call last):\n  File \"t.py\", line 1\nKeyboardInterrupt\nbye\n";
+    for end in [traceback, "loss = *****\n"] {
+        // Only the last run of b ends in this way, and it is worse than a's in any case.
+        let logs = Logs::new("", "", |side, seed, noise| {
+            let end = if (side, seed) == (1, 5) { end } else { "" };
+            format!("loss = 9\nloss = {}\n{end}", side as f64 + noise)
+        });
+        assert_contains(&logs.run(), &["C1 untested"]);
+        logs.assert_remedy(["failures", ""], "1 of the 6 runs of method=b diverged");
+        logs.assert_remedy(["finished", ""], "C1 reproduced");
+    }
+}
+
+#[test]
+fn a_scripts_file_follows_the_rules_of_a_table() {
+    // Side a is slower where it solves its problem, and gives up at once under the `failing` seeds.
+    let solver = |column: &'static str, [good, bad]: [&'static str; 2], failing: usize| {
+        Logs::new("results = 'm.csv'", "", move |side, seed, noise| {
+            let has_failed = side == 0 && seed < failing;
+            let (word, loss) = if has_failed {
+                (bad, 1.0)
+            } else {
+                (good, 9.0 - side as f64)
+            };
+            let token = "\"token\": \"hunter\"";
+            format!(
+                "{{\"fit\": {{\"{column}\": {word}}}, {token}, \"loss\": {}}}",
+                loss + noise
+            )
+        })
+    };
+
+    let unknown = solver("status", ["\"optimal\"", "\"stalled\""], 6);
+    assert_contains(&unknown.run(), &["C1 inconclusive", "`stalled`"]);
+    unknown.assert_remedy(["finished", ""], "C1 reproduced");
+    assert_contains(&solver("status", ["0", "0"], 6).run(), &["C1 reproduced"]);
+    assert_contains(
+        &solver("success", ["true", "false"], 1).run(),
+        &["C1 untested"],
+    );
+    assert_contains(
+        &solver("success", ["0.5", "0.0"], 6).run(),
+        &["C1 reproduced"],
+    );
+    assert_contains(
+        &solver("why", ["1", "4"], 6).run(),
+        &["`fit.why` (`4` against `1`)"],
+    );
+
+    let flagged = solver("why", ["1", "4"], 5);
+    flagged.assert_remedy(["unfinished", ""], "C1 untested");
+    flagged.assert_remedy(["ignore", ""], "C1 reproduced");
+    flagged.run();
+    flagged
+        .folder
+        .succeed(&["export", "study", "--format", "csv", "exported"]);
+    for file in ["exported/values.csv", "reports/quick/study/claims.csv"] {
+        assert!(!read(&flagged.folder, file).contains("hunter"), "{file}");
+    }
+}

@@ -220,7 +220,7 @@ impl<'a> Contrast<'a> {
             return Some(format!(
                 "the sides differ by an identical amount for every seed, probably through rounding, so a paired interval \
                  would have no width{}",
-                Concern::ConstantDifference.remedy("log more digits, or ")
+                Concern::ConstantDifference.remedy(self.question.rules, "log more digits, or ")
             ));
         }
 
@@ -249,7 +249,7 @@ impl<'a> Contrast<'a> {
                     let mut cause =
                         format!("{} of the {n} runs of {label} diverged", sample.diverged);
                     if self.question.study.is_some() {
-                        cause.push_str(&Concern::DivergedRuns.remedy(""));
+                        cause.push_str(&Concern::DivergedRuns.remedy(self.question.rules, ""));
                     }
                     return Some(Obstacle {
                         cause,

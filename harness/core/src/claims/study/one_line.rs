@@ -3,7 +3,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::audit::{Comparison, Facts, Question, SettingRuns, sides};
+use super::audit::{Comparison, Facts, Question, SettingRuns, flags, sides};
 use super::confirm::{self, Confirmation};
 use super::contrast::Contrast;
 use super::{folds, tasks};
@@ -25,7 +25,11 @@ pub(in crate::claims) fn judge(
 ) -> Vec<Comparison> {
     parts(design, claim, test, settings, facts)
         .into_iter()
-        .map(|(question, settings)| judge_part(design, &question, settings))
+        .map(|(question, settings)| {
+            let mut result = judge_part(design, &question, settings);
+            flags::apply(facts, &mut result);
+            result
+        })
         .collect()
 }
 
@@ -82,6 +86,16 @@ fn judge_part(
         result.description
     );
     result
+}
+
+/// Returns the settings and runs from which [`judge_part`] estimates a part.
+pub(super) fn judged_settings<'a>(
+    design: &Design<'_>,
+    question: &Question<'_>,
+    settings: &[SettingRuns<'a>],
+) -> Vec<SettingRuns<'a>> {
+    let confirmed = plan_confirmation(design, question, settings).and_then(|plan| plan.finished());
+    question.usable(confirmed.as_deref().unwrap_or(settings))
 }
 
 fn plan_confirmation<'a>(

@@ -103,9 +103,10 @@ pub(in crate::manifest) static STUDY: Form = Form {
             "Columns that hold neither results nor settings.",
             "\"n_samples\"",
         ),
-        optional("finished", OneOrMore(&Line), "Further words of a `status` column for finished runs.", "\"stopped\""),
+        optional("finished", OneOrMore(&Line), "Further words of a `status` column for finished runs, or any column's only such value, as `\"flag=0\"`.", "\"stopped\""),
         optional("unfinished", OneOrMore(&Line), "The same for other runs.", "\"evicted\""),
         optional("decimal", Words(&["point", "comma"]), "The decimal sign, where `1,050` is ambiguous.", "\"comma\""),
+        optional("split-at", Words(&["first", "last"]), "The separator at which `{a}_{b}` divides the file name `x_y_z`.", "\"last\""),
         optional(
             "unconfirmed",
             OneOrMore(&Line),

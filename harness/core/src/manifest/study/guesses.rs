@@ -11,6 +11,7 @@ pub(super) fn read(table: &Table<'_>, study: &mut Study) {
     study.unfinished = table.lines("unfinished");
     let signs = [("point", false), ("comma", true)];
     study.has_decimal_commas = table.word("decimal", &signs);
+    study.splits_at_last = table.word("split-at", &[("first", false), ("last", true)]);
 
     let Some(node) = table.get("columns") else {
         return;

@@ -3,8 +3,10 @@
 //! [`record`] adds facts about irregular runs to the measurements, so that a report gives the same verdict as the run.
 //! For each irregularity, [`sides`] and [`statistic`] judge the claim again without its possible effect. If the result
 //! changes, the part is undecided and its cause names the remedy. Otherwise the irregularity becomes a note.
-//! [`readings`] does the same for a whole claim whose steps are unclear.
+//! [`readings`] does the same for a whole claim whose steps are unclear, and [`flags`] for the runs that an unused column
+//! may mark as failed.
 
+pub(in crate::claims) mod flags;
 mod lengths;
 mod notation;
 pub(in crate::claims) mod readings;
@@ -124,7 +126,7 @@ impl Comparison {
         survives: impl FnOnce(PartState) -> bool,
     ) {
         if self.is_decided() && !rules.accepts(concern) && !survives(self.part.state) {
-            self.leave_undecided(concern.cause(&fact, other_remedy));
+            self.leave_undecided(concern.cause(rules, &fact, other_remedy));
         } else {
             self.notes.push(fact);
         }

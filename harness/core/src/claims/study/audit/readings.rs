@@ -97,7 +97,8 @@ fn with_other_rows(study: &Study, table: &RunTable) -> Vec<(RunTable, Reason)> {
             (Some((column, _)), _) => Reason::unsettled(
                 format!("a run's rows differ in `{column}`, which the study does not name"),
                 format!(
-                    "add `{column}` to `axes`, or add `ignore = {column:?}` to [study] to pool them"
+                    "add `{column}` to `axes`, or {} to pool them",
+                    study.how_to_ignore(column)
                 ),
             ),
             (None, Some(step)) => Reason::unsettled(

@@ -68,7 +68,9 @@ pub(super) fn number(row: &Measurement) -> Option<f64> {
 
 /// One run of a setting.
 #[derive(Clone, Copy, Debug, Default)]
-pub(in crate::claims) struct Observation {
+pub(in crate::claims) struct Observation<'a> {
+    /// Its measurement, which names its cell; `None` if the audit has invented it.
+    pub(super) row: Option<&'a Measurement>,
     pub(in crate::claims) replicate: u32,
     /// The score in the metric's units; NaN if the run diverged.
     pub(in crate::claims) value: f64,
@@ -84,7 +86,7 @@ pub(in crate::claims) struct Observation {
     pub(super) diverged_later: bool,
 }
 
-impl Observation {
+impl Observation<'_> {
     /// Returns the value that chooses settings, where higher is better. `sign` orients the judged metric.
     pub(in crate::claims) fn tuning_score(&self, sign: f64) -> f64 {
         self.tuning.unwrap_or(sign * self.value)
@@ -96,9 +98,9 @@ impl Observation {
 pub(in crate::claims) struct SettingRuns<'a> {
     pub(in crate::claims) point: &'a Axes,
     /// Ordered by replicate.
-    pub(in crate::claims) runs: Vec<Observation>,
+    pub(in crate::claims) runs: Vec<Observation<'a>>,
     /// The runs on new seeds, which played no part in tuning.
-    pub(in crate::claims) confirmation: Vec<Observation>,
+    pub(in crate::claims) confirmation: Vec<Observation<'a>>,
     /// The replicates that were planned, but have no value.
     pub(in crate::claims) missing: Vec<u32>,
     /// The replicates that diverged and are left out, because the claim accepts that.
@@ -113,7 +115,7 @@ impl<'a> SettingRuns<'a> {
     /// Returns `None` if a run failed or is absent.
     pub(in crate::claims) fn new(
         point: &'a Axes,
-        rows: &[&Measurement],
+        rows: &[&'a Measurement],
         facts: &Facts<'a>,
     ) -> Option<Self> {
         let (unit, lengths) = facts.lengths(point);
@@ -128,12 +130,13 @@ impl<'a> SettingRuns<'a> {
         let complete = rows_of(RowKind::Complete);
 
         // The rows of each kind are ordered by replicate.
-        let observe = |row: &&Measurement| {
+        let observe = |row: &&'a Measurement| {
             let find = |rows: &[&Measurement]| {
                 let index = rows.binary_search_by_key(&row.replicate, |fact| fact.replicate);
                 number(rows[index.ok()?])
             };
             Some(Observation {
+                row: Some(*row),
                 replicate: row.replicate,
                 value: number(row)?,
                 tuning: find(tuning),
@@ -331,7 +334,7 @@ impl<'a> Question<'a> {
     }
 }
 
-fn sample(setting: &SettingRuns<'_>, score: impl Fn(&Observation) -> f64) -> Sample {
+fn sample(setting: &SettingRuns<'_>, score: impl Fn(&Observation<'_>) -> f64) -> Sample {
     let replicates = setting.runs.iter().map(|run| run.replicate).collect();
     Sample::new(replicates, setting.runs.iter().map(score).collect())
 }

@@ -80,7 +80,7 @@ impl<'a> Sides<'a> {
     }
 
     /// Returns the result if the runs had these other values.
-    fn state_with(&self, value: impl Fn(&Observation) -> Option<f64>) -> PartState {
+    fn state_with(&self, value: impl Fn(&Observation<'_>) -> Option<f64>) -> PartState {
         let mut other = self.clone();
         for setting in &mut other.settings {
             for run in &mut setting.runs {
@@ -99,7 +99,7 @@ impl<'a> Sides<'a> {
             .filter_map(move |pair| Some((pair[side]?, pair[1 - side])))
     }
 
-    fn runs(&self, side: usize) -> impl Iterator<Item = &Observation> + use<'_, 'a> {
+    fn runs(&self, side: usize) -> impl Iterator<Item = &Observation<'a>> + use<'_, 'a> {
         self.pairs(side)
             .flat_map(|(index, _)| &self.settings[index].runs)
     }
@@ -235,7 +235,12 @@ impl<'a> Sides<'a> {
     }
 
     /// Invents the missing runs of a setting: one standard deviation below its worst, and at most `lead` ahead.
-    fn pessimistic_runs(&self, index: usize, other: Option<usize>, lead: f64) -> Vec<Observation> {
+    fn pessimistic_runs(
+        &self,
+        index: usize,
+        other: Option<usize>,
+        lead: f64,
+    ) -> Vec<Observation<'a>> {
         let setting = &self.settings[index];
         let a = self.question.sample(setting);
         let b = other.map(|other| self.question.sample(&self.settings[other]));
@@ -367,7 +372,7 @@ impl<'a> Sides<'a> {
     /// Raises a concern if some runs have a single value where others have a curve. Other numbers of values say nothing,
     /// because scripts print at different rates.
     fn check_printed(&self, result: &mut Comparison) {
-        let is_single = |run: &Observation| {
+        let is_single = |run: &Observation<'_>| {
             run.ending
                 .is_some_and(|ending| ending.length <= 1.0 && !ending.is_complete)
         };

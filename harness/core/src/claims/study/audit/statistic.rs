@@ -2,7 +2,7 @@
 
 use super::lengths::{PRINTED_NOTE, SEE_LOGS, SINGLE_VALUE, Unit};
 use super::runs::number;
-use super::{Comparison, Facts, PEAK, peak_remedy, range};
+use super::{Comparison, Facts, PEAK, flags, peak_remedy, range};
 use crate::claims::finding::{Measured, Measurement, Part, PartState};
 use crate::claims::part::{self, Levels};
 use crate::claims::{Reason, RowKind};
@@ -43,6 +43,7 @@ pub(in crate::claims) fn audit(
         survives_folds(&part, folds)
     });
     result.check_reading(study, test);
+    flags::apply(facts, &mut result);
     audit.check_missing(&mut result);
     // A target's interval allows for infinite costs, and for equal ones.
     if facts.reads_target() {

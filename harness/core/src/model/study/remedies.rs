@@ -1,0 +1,67 @@
+//! Words the remedies that add to a list in the manifest. Pasting one must not repeat a key.
+
+use super::Study;
+use super::rules::{Concern, Rules};
+
+/// Says how to add entries to the list `key` in `place`, which has the `present` ones.
+fn addition<'a>(
+    key: &str,
+    place: &str,
+    present: impl IntoIterator<Item = &'a str>,
+    added: &[&'a str],
+) -> String {
+    let entries: Vec<&str> = present.into_iter().chain(added.iter().copied()).collect();
+    match entries.as_slice() {
+        _ if entries.len() > added.len() => {
+            format!("replace `{key}` in {place} by `{key} = {entries:?}`")
+        }
+        [entry] => format!("add `{key} = {entry:?}` to {place}"),
+        _ => format!("add `{key} = {entries:?}` to {place}"),
+    }
+}
+
+impl Study {
+    /// Says how to add a column to `ignore`.
+    pub fn how_to_ignore(&self, column: &str) -> String {
+        how_to_list("ignore", &self.ignore, &[column])
+    }
+
+    /// Says how to add words to `finished`.
+    pub fn how_to_call_finished(&self, words: &[&str]) -> String {
+        how_to_list("finished", &self.finished, words)
+    }
+
+    /// Says how to add words to `unfinished`.
+    pub fn how_to_call_unfinished(&self, words: &[&str]) -> String {
+        how_to_list("unfinished", &self.unfinished, words)
+    }
+
+    /// Says how to settle the meaning of some words in a status. Unless it `has_success`, one of several must mean that.
+    pub fn how_to_declare(&self, column: &str, words: &[&str], has_success: bool) -> String {
+        let likeliest = match words {
+            [first, _, ..] if !has_success => {
+                let entry = format!("{column}={first}");
+                self.how_to_call_finished(&[&entry]) + " if only that value marks a finished run"
+            }
+            _ => self.how_to_call_unfinished(words) + " if such runs failed",
+        };
+        format!(
+            "{likeliest}, {} if they all finished, or {} if the column means something else",
+            self.how_to_call_finished(words),
+            self.how_to_ignore(column)
+        )
+    }
+}
+
+fn how_to_list(key: &str, present: &[String], added: &[&str]) -> String {
+    addition(key, "[study]", present.iter().map(String::as_str), added)
+}
+
+impl Rules {
+    /// Says how to add a concern to the claim's `accept`.
+    pub fn how_to_accept(&self, concern: Concern) -> String {
+        let others = self.accepted.iter().filter(|other| **other != concern);
+        let present = others.map(|other| other.name());
+        addition("accept", "the claim", present, &[concern.name()])
+    }
+}

@@ -1,0 +1,59 @@
+//! Finds the error with which a program ended, in its log.
+
+use std::sync::LazyLock;
+
+use regex::Regex;
+
+/// The heading of a stack trace, or the line that a runtime or a shell prints instead of one.
+static HEADING: LazyLock<Regex> = LazyLock::new(|| {
+    let heading = r"Traceback \(most recent call last\)|(?i-u:traceback|backtrace|stack ?trace)[a-z ]*:[ \t]*$";
+    let last_words = r#"^Execution halted|^Exception in thread "main"|^thread '.*panicked at|^Killed$|Segmentation fault|\(core dumped\)"#;
+    Regex::new(&format!("(?mR){heading}|{last_words}")).expect("the expression is valid")
+});
+/// The words with which Python introduces an error that does not end the program.
+const SURVIVED: [&str; 4] = [
+    "Exception ignored",
+    "Exception in thread",
+    "Error in atexit",
+    "Logging error",
+];
+/// The words with which Python joins two tracebacks of one error.
+const CHAINED: &str = "above exception";
+
+/// Returns the text after the last traceback that may have ended the program; `None` if there is none.
+pub(super) fn text_after_last(log: &str) -> Option<&str> {
+    let mut last = None;
+    let mut is_survived = false;
+    for heading in HEADING.find_iter(log) {
+        let start = log[..heading.start()]
+            .rfind(['\n', '\r'])
+            .map_or(0, |end| end + 1);
+        let previous = log[..start]
+            .trim_end()
+            .lines()
+            .next_back()
+            .unwrap_or_default();
+        if !previous.contains(CHAINED) {
+            is_survived = SURVIVED.iter().any(|words| previous.contains(words));
+        }
+        if !is_survived {
+            last = Some((start, heading));
+        }
+    }
+
+    // The frames and the message may quote a metric. A launcher may start each of their lines with a rank.
+    let (start, heading) = last?;
+    let prefix = &log[start..heading.start()];
+    let is_frame = |line: &&str| {
+        let line = line.strip_prefix(prefix).unwrap_or(line);
+        line.starts_with([' ', '\t', '│', '╰'])
+    };
+    let lines = || log[start..].split_inclusive('\n');
+    let frames = lines().skip(1).take_while(is_frame).count();
+    let has_message = heading.as_str().contains("most recent call");
+    let length: usize = lines()
+        .take(1 + frames + usize::from(has_message))
+        .map(str::len)
+        .sum();
+    Some(&log[start + length..])
+}

@@ -6,6 +6,7 @@ mod cleaning;
 mod data;
 mod doubts;
 mod editing;
+mod failed_runs;
 mod files;
 mod first_run;
 mod isolation;

@@ -79,7 +79,7 @@ def method_of(
 
     def train(it: Training) -> bool:
         if factory:
-            return optimise(it, factory, settings, workload=it.workload)
+            return optimise(it, factory, settings, workload=it.workload, closure_use=entry.__closure_use__)
         return run_method(it, entry, settings, header["method_seed"])
 
     return train, lambda it: entry_code(it, factory, settings)

@@ -158,6 +158,7 @@ def entry_code(training: Training, factory: Any, settings: dict[str, Any]) -> st
     if factory.layout != "plain" or needs_closure or "model" in factory.defaults:
         return call(cls.__name__, "...", **arguments)
     imports = [] if cls.__module__.startswith("__") else [f"from {cls.__module__} import {cls.__name__}"]
-    schedule = "own" if factory.takes_steps else "modes" if has_modes(cls) else "decay" if factory.decays else "warm-up"
+    usual = "modes" if has_modes(cls) else "decay" if factory.decays else "warm-up"
+    schedule = "own" if factory.has_own_schedule else usual
     lines = loop(training, [call(cls.__name__, "parameters", **arguments)], schedule)
     return "\n".join(["import torch", *imports, *preparation(training), *lines])

@@ -84,17 +84,17 @@ def test_every_class_of_pytorch_descends_or_is_refused(runtime: Any, torch: Any)
     assert len(names) > 10
     for name in sorted(names):
         entry = runtime.classes.adapt_class(getattr(torch.optim, name), {}, {})
-        problem = runtime.classes.Quadratic(24)
-        move = runtime.classes.dry_run(entry["optimizer"], {"lr": 1e3 * entry["TUNE"]["lr"][1]}, 24)
-        assert np.linalg.norm(problem.start + move - problem.target) < np.linalg.norm(problem.start - problem.target), (
-            name
-        )
+        problem = runtime.trials.Quadratic(24)
+        method = runtime.stepping.as_method(entry["optimizer"], entry["__closure_use__"])
+        distances = [np.linalg.norm(problem.start - problem.target)]
+        distances.append(np.linalg.norm(method(problem, lr=1e3 * entry["TUNE"]["lr"][1]) - problem.target))
+        assert distances[1] < distances[0], name
 
     class Wrapper:
         def __init__(self, params: Any, base_optimizer: Any) -> None: ...
         def step(self) -> None: ...
 
-    for cls, reason in ((torch.optim.SparseAdam, "sparse gradients"), (Wrapper, "wraps another"), (dict, "no `step`")):
+    for cls, reason in ((Wrapper, "wraps another"), (dict, "no `step`")):
         with pytest.raises(runtime.errors.EntryError, match=reason):
             runtime.classes.adapt_class(cls, {}, {})
 

@@ -6,24 +6,18 @@ import functools
 import inspect
 import re
 import traceback
-import warnings
 from typing import Any
 
-import numpy as np
-
-from .errors import EntryError, is_local
+from .errors import EntryError, describe, is_local
 from .prescriptions import REMARKS, family, is_lion, prescribed
-from .problems import Layer
-from .seeding import seed_globals
-from .stepping import as_method, has_decay
+from .stepping import has_decay
+from .trials import DEFAULT_RATE, Candidate, RateUse, is_number, require_schedule
 
 MOMENTA = [0.6, 0.8, 0.9, 0.95, 0.98]
-DEFAULT_RATE = 1e-3
 EMPTY = inspect.Parameter.empty
 
 # Arguments that are recognised by their names.
 WEIGHT_DECAY = re.compile(r"weight_decay(_1d)?|(adamw?_)?wd")
-SECOND_RATE = ("adamw_lr", "lr_1d")
 STEPS = ("num_iterations", "total_steps", "num_steps", "max_steps", "num_training_steps")
 # These give an orthogonalised update the size of AdamW's, so that one rate serves both.
 MATCHED_UPDATES = {"adjust_lr_fn": "match_rms_adamw", "use_adjusted_lr": True}
@@ -35,11 +29,8 @@ LAYOUTS = {
     "matrices": "It updates the hidden matrices, and AdamW the other parameters at the same rate.",
 }
 REMEDY = "write a file that defines `optimizer(model, steps, **settings)` and TUNE (see docs/pytorch.md)"
-OBSTACLES = {
-    r"hessian|create_graph|grad_fn": "it needs Hessian products, and a race provides only gradients",
-    r"sparse": "it needs sparse gradients, and a race provides dense ones",
-    r"process.group|distributed": "it needs a process group, and a run has one process",
-}
+# The exceptions with which a class, or PyTorch, rejects the shape of a parameter.
+SHAPE_ERRORS = (ValueError, RuntimeError, IndexError, AssertionError)
 
 
 def is_class(value: Any) -> bool:
@@ -63,10 +54,6 @@ def defaults_of(cls: type) -> dict[str, Any]:
     return found
 
 
-def is_number(value: object) -> bool:
-    return isinstance(value, (int, float)) and not isinstance(value, bool)
-
-
 class Flattened:
     """Runs an optimiser that takes only matrices, and shows it a convolution as one row for each output."""
 
@@ -74,15 +61,28 @@ class Flattened:
         self.pairs = [(it, it.detach().flatten(1).requires_grad_()) for it in parameters]
         self.optimiser = build([view for _, view in self.pairs])
         self.param_groups = self.optimiser.param_groups
+        self.takes_closure = "closure" in inspect.signature(self.optimiser.step).parameters
 
-    def step(self) -> None:
+    def share_gradients(self) -> None:
         for parameter, view in self.pairs:
             view.grad = None if parameter.grad is None else parameter.grad.reshape(view.shape)
-        self.optimiser.step()
+
+    def share_values(self) -> None:
         for parameter, view in self.pairs:
             # In the format `channels_last`, flattening has made a copy.
             if view.data_ptr() != parameter.data_ptr():
                 parameter.detach().copy_(view.detach().reshape(parameter.shape))
+
+    def step(self, closure: Any = None) -> None:
+        def evaluate() -> Any:
+            self.share_values()
+            loss = closure()
+            self.share_gradients()
+            return loss
+
+        self.share_gradients()
+        self.optimiser.step(**({"closure": evaluate} if self.takes_closure else {}))
+        self.share_values()
 
 
 class ClassFactory:
@@ -95,8 +95,12 @@ class ClassFactory:
         if isinstance(self.fixed.get("base_optimizer"), type):
             passed_on = defaults_of(self.fixed["base_optimizer"]).items()
             self.defaults.update({name: it for name, it in passed_on if name not in self.defaults and it is not EMPTY})
+        # A class that asks for the number of steps has a schedule of its own.
         self.takes_steps = [name for name in STEPS if self.defaults.get(name) is EMPTY and name not in self.fixed]
         self.layout = "plain"
+        # The arguments that the setting `lr` stands for.
+        self.rates = ["lr"]
+        self.has_own_schedule = bool(self.takes_steps)
         self.decays = True
         self.weight_decay = 0.0
 
@@ -105,12 +109,14 @@ class ClassFactory:
         found: dict[str, Any] = {name: self.weight_decay for name in defaults if WEIGHT_DECAY.fullmatch(name)}
         found.update(dict.fromkeys(self.takes_steps, steps), **prescribed(self.cls, defaults, steps))
         if "lr" in settings:
-            found.update({name: settings["lr"] for name in SECOND_RATE if name in defaults})
+            found.update(dict.fromkeys(self.rates, settings["lr"]))
         if self.layout != "plain":
             found.update({name: value for name, value in MATCHED_UPDATES.items() if name in defaults})
         if self.fixed.get("nesterov") and defaults.get("momentum") == 0:
             found["momentum"] = 0.9  # PyTorch refuses Nesterov's method with its default momentum.
         found.update(self.fixed, **settings)
+        if "lr" not in (*self.rates, *defaults, *self.fixed):
+            found.pop("lr", None)
         if "momentum" in settings and self.momentum_name() == "betas":
             momentum, betas = found.pop("momentum"), found.get("betas", defaults["betas"])
             first = (momentum**2, momentum) if self.tunes_second_beta() else (momentum,)
@@ -128,7 +134,7 @@ class ClassFactory:
 
         arguments = self.arguments(steps, settings)
         parameters = [it for it in model.parameters() if it.requires_grad]
-        rate = arguments.get("lr", DEFAULT_RATE)
+        rate = next((arguments[name] for name in self.rates if name in arguments), DEFAULT_RATE)
         is_hidden = {it: it.kind == "matrix" for it in parameters}
         hidden, others = ([it for it in parameters if is_hidden[it] == wanted] for wanted in (True, False))
         if self.layout == "matrices":
@@ -151,43 +157,13 @@ class ClassFactory:
                 arguments["params"] = parameters
             built = [self.cls(model if names[:1] == ["model"] else parameters, **arguments)]
         self.decays = has_decay(built[0])
-        # A class that asks for the number of steps has a schedule of its own.
-        return [*built, None] if self.takes_steps else built
-
-
-class Quadratic:
-    """A small quadratic problem with every kind of layer, on which a class is tried before it races."""
-
-    def __init__(self, budget: int) -> None:
-        shapes = [("embedding", (6, 4)), ("matrix", (8, 4)), ("matrix", (4, 2, 3, 3)), ("gain", (4,)), ("head", (6, 4))]
-        self.budget, end = budget, 0
-        self.layers = []
-        for index, (kind, shape) in enumerate(shapes):
-            start, end = end, end + int(np.prod(shape))
-            self.layers.append(Layer(f"{kind}{index}", kind, shape, slice(start, end)))
-        self.start, self.target = np.random.default_rng(0).normal(0, 0.1, (2, end))
-
-    def gradient(self, x: Any, batch: int) -> tuple[float, Any]:
-        residual = x - self.target + np.random.default_rng(batch).normal(0, 0.03, len(x))
-        return float(residual @ residual) / 2, residual
-
-
-def dry_run(factory: ClassFactory, settings: dict[str, Any], budget: int = 12) -> Any:
-    """Returns the displacement in a short run."""
-    seed_globals(0)
-    with warnings.catch_warnings():
-        warnings.simplefilter("ignore")
-        return as_method(factory)(Quadratic(budget), **settings) - Quadratic(budget).start.astype(np.float32)
+        return [*built, None] if self.has_own_schedule else built
 
 
 def check_interface(factory: ClassFactory, tuned: list[str]) -> None:
     cls = factory.cls
     if not callable(getattr(cls, "step", None)):
         raise EntryError("not a PyTorch optimiser: the class has no `step` method")
-    if hasattr(cls, "fused_backward"):
-        raise EntryError("it updates the parameters during the backward pass, and a race provides finished gradients")
-    if "hessian" in inspect.signature(cls.step).parameters:
-        raise EntryError(next(iter(OBSTACLES.values())))
     required = [name for name, default in factory.defaults.items() if default is EMPTY]
     wrapped = [name for name in required if "optimizer" in name and name not in factory.fixed]
     if wrapped:
@@ -198,31 +174,42 @@ def check_interface(factory: ClassFactory, tuned: list[str]) -> None:
         raise EntryError(f"it has no default for {missing}; to give a value, {REMEDY}")
 
 
-def choose_layout(factory: ClassFactory, settings: dict[str, Any]) -> None:
+def choose_layout(factory: ClassFactory, settings: dict[str, Any]) -> Candidate:
     """Finds the first way to pass the parameters with which the class runs."""
-    errors = []
+    errors: dict[str, Exception] = {}
     for layout in LAYOUTS:
+        # AdamW must not take over the layers on which a class has a bug.
+        if layout == "matrices" and not isinstance(errors["plain"], SHAPE_ERRORS):
+            break
         factory.layout = layout
         try:
-            has_moved = dry_run(factory, settings).any()
+            candidate = Candidate(factory, settings)
         except Exception as error:  # noqa: BLE001 - reported below, unless another layout works
-            errors.append(error)
+            errors[layout] = error
             continue
-        if has_moved:
-            return
-        raise EntryError(f"it did not change the parameters in a short test; to set its arguments, {REMEDY}")
-    for message in map(str, errors):
-        for pattern, reason in OBSTACLES.items():
-            if re.search(pattern, message, re.IGNORECASE):
-                raise EntryError(reason)
-    first = errors[0]
+        has_moved = candidate.base.first_steps() != 0
+        # A class that reads only its first group runs without an error, but does not train the other layers.
+        if has_moved.all() or (has_moved.any() and layout != "groups"):
+            return candidate
+        if not errors:
+            raise EntryError(f"it did not change the parameters in a short test; to set its arguments, {REMEDY}")
+    raise failure(errors)
+
+
+def failure(errors: dict[str, Exception]) -> Exception:
+    """Returns the exception that reports a class's own errors under each layout."""
+    first = errors["plain"]
+    # A class that rejects vectors meets its other errors only in a later layout.
+    later = [it for it in errors.values() if isinstance(first, SHAPE_ERRORS) and repr(it) != repr(first)]
+    others = "".join(f"\nWith the hidden matrices apart, it failed too: {describe(it)}" for it in later[-1:])
     if any(is_local(frame.filename) for frame in traceback.extract_tb(first.__traceback__)):
-        raise first
-    remedy = "" if isinstance(first, ImportError) else f"; if it needs particular arguments or parameters, {REMEDY}"
-    raise EntryError(f"it failed in a short test ({type(first).__name__}: {first}){remedy}")
+        return EntryError(f"it failed in a short test: {describe(first)}{others}") if others else first
+    remedy = f". A race provides dense gradients in one process; if the class needs particular arguments, {REMEDY}"
+    remedy = "" if isinstance(first, ImportError) else remedy
+    return EntryError(f"it failed in a short test ({type(first).__name__}: {first}){remedy}{others}")
 
 
-def has_momentum(factory: ClassFactory, settings: dict[str, Any]) -> bool:
+def has_momentum(factory: ClassFactory, candidate: Candidate) -> bool:
     name = factory.momentum_name()
     default: Any = factory.defaults[name][0] if name == "betas" else factory.defaults.get(name)
     # A small positive default marks another convention, such as the weight of the new gradient.
@@ -230,30 +217,35 @@ def has_momentum(factory: ClassFactory, settings: dict[str, Any]) -> bool:
         return False
     try:
         for momentum in (MOMENTA[0], MOMENTA[-1]):
-            dry_run(factory, {**settings, "momentum": momentum}, 1)
+            candidate.run({"momentum": momentum}, candidate.closure_use, steps=1)
     except (ValueError, AssertionError):
         return False
     return True
 
 
-def search_of(factory: ClassFactory) -> dict[str, Any]:
-    """Returns the baselines' TUNE for the settings that the class has."""
-    default: Any = factory.defaults.get("lr")
-    rate = float(default) if is_number(default) and default else DEFAULT_RATE
-    settings = {"lr": rate} if "lr" in factory.defaults and "lr" not in factory.fixed else {}
-    choose_layout(factory, settings)
-    if factory.layout == "groups" and "lr" not in factory.fixed:
-        settings = {"lr": rate}
-    tune: dict[str, Any] = {}
-    # Some classes accept a rate and ignore it.
-    if settings and (dry_run(factory, settings) != dry_run(factory, {"lr": 3 * rate})).any():
-        tune["lr"] = ("log", 1e-3 * rate, 1e5 * rate)
-    if has_momentum(factory, settings):
-        tune["momentum"] = MOMENTA
-    return tune
+def default_rate(factory: ClassFactory, name: str) -> float:
+    default: Any = factory.defaults.get(name)
+    return float(default) if is_number(default) and default else DEFAULT_RATE
 
 
-def describe_search(factory: ClassFactory, tune: dict[str, Any]) -> str:
+def find_rates(factory: ClassFactory, candidate: Candidate) -> RateUse:
+    """Finds the class's learning rates, whatever their names, and refuses one that cannot be tuned or scheduled."""
+    values = {"lr": DEFAULT_RATE, **factory.defaults, **factory.arguments(1, candidate.settings)}
+    use = candidate.find_rate_use({name: it for name, it in values.items() if name not in factory.takes_steps})
+    require_schedule(use)
+    if use.is_hard_coded:
+        raise EntryError(f'no argument sets its `group["lr"]`, so that cannot be tuned; add an argument, or {REMEDY}')
+    factory.rates = use.arguments or factory.rates
+    factory.has_own_schedule = use.has_own_schedule
+    return use
+
+
+def rate_range(factory: ClassFactory) -> tuple[str, float, float]:
+    rate = default_rate(factory, factory.rates[0])
+    return "log", 1e-3 * rate, 1e5 * rate
+
+
+def describe_search(factory: ClassFactory, tune: dict[str, Any], use: RateUse) -> str:
     names = [f"`{name}`" for name in tune]
     if "momentum" in tune and factory.momentum_name() == "betas":
         role = "`betas[1]`, whose square is `betas[0]`" if factory.tunes_second_beta() else "`betas[0]`"
@@ -261,10 +253,14 @@ def describe_search(factory: ClassFactory, tune: dict[str, Any]) -> str:
     tuned = "rate only" if list(tune) == ["lr"] else " and ".join(names) or "nothing"
     schedule = "warms up and then decays" if factory.decays else "warms up and does not decay"
     sentences = [f"Tuned: {tuned}.", LAYOUTS[factory.layout], REMARKS.get(family(factory.cls), "")]
-    if factory.takes_steps:
+    if "lr" in tune and (others := [it for it in use.arguments if it not in ("lr", *tune, *factory.fixed)]):
+        sentences.append(f"`lr` sets its `{'` and `'.join(others)}`.")
+    if use.has_own_schedule:
         sentences.append("It follows its own schedule.")
-    elif "lr" in tune or "lr" in factory.fixed:
+    elif use.follows_schedule:
         sentences.append(f"The rate {schedule}.")
+    elif use.arguments:
+        sentences.append("It adapts its own step sizes, and follows no schedule.")
     if not any(WEIGHT_DECAY.fullmatch(name) for name in (*tune, *factory.fixed)):
         sentences.append("It uses no weight decay of its own.")
     return " ".join(filter(None, sentences))
@@ -274,8 +270,20 @@ def adapt_class(source: Any, tune: dict[str, Any], example: dict[str, Any]) -> d
     """Returns the variables of a class's entry. `tune` is the user's TUNE, if any, and `example` a setting from it."""
     factory = ClassFactory(source)
     check_interface(factory, list(tune))
-    search = tune or search_of(factory)
-    if tune:
-        choose_layout(factory, example)
-    traits = {"has_open_range": not tune, "note": describe_search(factory, search)}
-    return {"optimizer": factory, "TUNE": search, "__traits__": traits}
+    has_free_lr = "lr" in factory.defaults and "lr" not in factory.fixed
+    candidate = choose_layout(factory, example if tune or not has_free_lr else {"lr": default_rate(factory, "lr")})
+    use = find_rates(factory, candidate)
+    is_rate_free = bool(use.arguments) and use.arguments[0] not in factory.fixed
+
+    search = dict(tune)
+    if not tune:
+        search.update({"lr": rate_range(factory)} if is_rate_free else {})
+        search.update({"momentum": MOMENTA} if has_momentum(factory, candidate) else {})
+    elif is_rate_free and "lr" not in tune and use.arguments[0] not in tune:
+        _, low, high = rate_range(factory)
+        raise EntryError(
+            f'its learning rate is not tuned; add `"{use.arguments[0]}": ("log", {10 * low:g}, {high / 100:g})` to TUNE,'
+            " or fix it with `functools.partial`"
+        )
+    traits = {"has_open_range": not tune, "note": describe_search(factory, search, use)}
+    return {"optimizer": factory, "TUNE": search, "__traits__": traits, "__closure_use__": candidate.closure_use}

@@ -14,10 +14,11 @@ from typing import Any
 
 from .classes import adapt_class, is_class
 from .errors import FILE, ROLE, EntryError, fail
-from .ranges import is_range, tuned_parameters
+from .ranges import tuned_parameters
 from .seeding import seed_globals
 from .sources import import_deferred, local_modules
 from .stepping import as_method
+from .trials import example_of, try_function
 from .workload import is_workload
 
 
@@ -86,12 +87,10 @@ def load_method(path: str, name: str) -> Any:
     prepare_torch()
     tune = getattr(module, "TUNE", {})
     tuned_parameters(tune)
-    # A copy, so that the user's code still finds its own global variables.
-    entry = types.SimpleNamespace(**{**vars(module), "__file__": path})
+    example = {key: example_of(spec) for key, spec in tune.items()}
     if is_class(module.optimizer):
-        example = {key: spec[1] if is_range(spec) else spec[0] for key, spec in tune.items()}
         try:
-            vars(entry).update(adapt_class(module.optimizer, tune, example))
+            adapted = adapt_class(module.optimizer, tune, example)
         except EntryError as error:
             fail(f"{path}: {error}")
     else:
@@ -100,7 +99,12 @@ def load_method(path: str, name: str) -> Any:
         except TypeError as error:
             expected = ", ".join(["model", "steps", *tune])
             raise EntryError(f"`optimizer` must accept ({expected}) to match TUNE: {error}", module.optimizer) from None
-    entry.method, entry.__factory__ = as_method(entry.optimizer), entry.optimizer
+        adapted = {"__closure_use__": try_function(module.optimizer, example)}
+        # The trial may have changed the file's global variables.
+        module = execute(path, name)
+    # A copy, so that the user's code still finds its own global variables.
+    entry = types.SimpleNamespace(**{**vars(module), "__file__": path, **adapted})
+    entry.method, entry.__factory__ = as_method(entry.optimizer, entry.__closure_use__), entry.optimizer
     return entry
 
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import contextlib
 import inspect
-from typing import TYPE_CHECKING, Any, Callable, Protocol
+from typing import TYPE_CHECKING, Any, Callable, NamedTuple, Protocol
 
 from .errors import EntryError
 from .schedulers import Scheduler
@@ -12,9 +12,6 @@ from .schedulers import Scheduler
 if TYPE_CHECKING:
     from .problems import Layer
     from .workload import Workload
-
-# Changes made through `.data` leave no trace, so the first steps also compare the parameters' values.
-COMPARED_STEPS = 3
 
 
 class Task(Protocol):
@@ -73,32 +70,37 @@ class OracleTask:
         return self.torch.tensor(loss)
 
 
+class ClosureUse(NamedTuple):
+    """How an optimiser's `step` takes its closure."""
+
+    # Whether the closure is its first argument, under another name than `closure`.
+    is_positional: bool
+    # Whether `.grad` must be filled before the step.
+    needs_gradient: bool
+
+
 class Closure:
     """Computes the gradient of the current batch, unless `.grad` was just filled at the same point."""
 
-    def __init__(self, task: Task) -> None:
-        self.task = task
+    def __init__(self, task: Task, is_passed: bool) -> None:
+        self.task, self.is_passed = task, is_passed
         self.batch = -1
-        self.loss: Any = None
         self.latest: Any = None
-        self.versions: list[object] = []
-        self.values: list[Any] = []
-        self.moves_first = False
+        # The parameters and gradients after `fill`, until the first call. Only their values show a change through `.data`.
+        self.filled: list[Any] = []
 
-    def current_versions(self) -> list[object]:
-        return [(it._version, None if it.grad is None else it.grad._version) for it in self.task.parameters]
+    def tensors(self) -> list[Any]:
+        parameters = self.task.parameters
+        return [it.detach().to_dense() for it in (*parameters, *(it.grad for it in parameters)) if it is not None]
 
     def fill(self) -> None:
-        self.loss = self.latest = self.task.backward(self.batch)
-        self.versions = self.current_versions()
-        self.values = [it.detach().clone() for it in self.task.parameters] if self.batch < COMPARED_STEPS else []
+        self.latest = self.task.backward(self.batch)
+        self.filled = [it.clone() for it in self.tensors()] if self.is_passed else []
 
     def __call__(self) -> Any:
-        loss, self.loss = self.loss, None
-        if loss is not None and self.versions == self.current_versions():
-            self.moves_first |= not all(old.equal(new) for old, new in zip(self.values, self.task.parameters))
-            if not self.moves_first:
-                return loss
+        filled, self.filled, present = self.filled, [], self.tensors()
+        if len(filled) == len(present) and all(old.equal(new) for old, new in zip(filled, present)):
+            return self.latest
         if self.task.spent >= self.task.budget:
             raise BudgetSpent
         self.latest = self.task.backward(self.batch)
@@ -157,10 +159,12 @@ def optimise(
     settings: dict[str, Any],
     is_recipe: bool = False,
     workload: Workload | None = None,
+    closure_use: ClosureUse | None = None,
 ) -> bool:
     """Spends the task's budget with what `factory` returns: optimisers, and perhaps their schedulers.
 
     Optimisers alone get the race's schedule, except in a recipe. Returns whether the result is an average of iterates.
+    Without the `closure_use` that a trial has found, the signature of `step` decides.
     """
     name = "recipe" if is_recipe else "optimizer"
     optimisers, built, has_schedule = build(factory, task.model, task.budget, settings, name)
@@ -169,11 +173,12 @@ def optimise(
     if workload is not None:
         workload.adopt(optimisers, is_recipe)
 
-    argument = inspect.signature(optimisers[0].step).parameters.get("closure") if len(optimisers) == 1 else None
-    # An optimiser that requires a closure chooses the point itself, but SAM first needs the gradient here.
-    fills = argument is None or argument.default is not argument.empty or hasattr(optimisers[0], "first_step")
-    closure = Closure(task)
-    arguments = {} if argument is None else {"closure": closure}
+    argument = inspect.signature(optimisers[0].step).parameters.get("closure")
+    is_optional = argument is None or argument.default is not argument.empty
+    use = closure_use or ClosureUse(False, is_optional or hasattr(optimisers[0], "first_step"))
+    closure = Closure(task, use.is_positional or argument is not None)
+    positional = [closure] if use.is_positional else []
+    keywords = {} if argument is None else {"closure": closure}
     for optimiser in filter(has_modes, optimisers):
         optimiser.train()
     cost = 1
@@ -183,10 +188,12 @@ def optimise(
             for it in schedules:
                 it.apply(before)
             closure.batch += 1
-            if fills:
+            if use.needs_gradient:
                 closure.fill()
-            for optimiser in optimisers:
-                optimiser.step(**arguments)
+            # The others get no closure, which would be charged after the first one has moved.
+            optimisers[0].step(*positional, **keywords)
+            for optimiser in optimisers[1:]:
+                optimiser.step()
             for scheduler in schedulers if task.spent < task.budget else []:
                 scheduler.after_step(closure.batch + 1, closure.latest, workload)
             cost = task.spent - before
@@ -197,12 +204,12 @@ def optimise(
     return not all(map(has_decay, optimisers))
 
 
-def as_method(factory: Callable[..., Any]) -> Callable[..., Any]:
+def as_method(factory: Callable[..., Any], closure_use: ClosureUse | None) -> Callable[..., Any]:
     """Returns the `method` of an entry that defines `optimizer`."""
 
     def method(problem: Any, /, **settings: Any) -> Any:
         task = OracleTask(problem)
-        optimise(task, factory, settings)
+        optimise(task, factory, settings, closure_use=closure_use)
         return task.point()
 
     return method

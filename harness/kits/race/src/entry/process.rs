@@ -39,6 +39,8 @@ const MODULES: &[(&str, &str)] = &[
         "prescriptions",
         include_str!("../../runtime/_race/prescriptions.py"),
     ),
+    ("ranges", include_str!("../../runtime/_race/ranges.py")),
+    ("trials", include_str!("../../runtime/_race/trials.py")),
     ("classes", include_str!("../../runtime/_race/classes.py")),
     ("batches", include_str!("../../runtime/_race/batches.py")),
     ("layers", include_str!("../../runtime/_race/layers.py")),
@@ -52,7 +54,6 @@ const MODULES: &[(&str, &str)] = &[
         "inspecting",
         include_str!("../../runtime/_race/inspecting.py"),
     ),
-    ("ranges", include_str!("../../runtime/_race/ranges.py")),
     (
         "declaring",
         include_str!("../../runtime/_race/declaring.py"),

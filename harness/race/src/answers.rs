@@ -59,16 +59,20 @@ impl Leaderboard<'_> {
     /// Sets [`Self::is_decided`] and [`Self::can_decide`].
     fn update_decidedness(&mut self, results: &Results<'_>) {
         // With entries or a user's problem, claims ask whether a method beats all others.
-        let verdicts: Vec<Verdict> = results
-            .claims
-            .iter()
-            .filter(|finding| is_entry_claim(&finding.claim))
-            .map(|finding| finding.verdict)
-            .collect();
+        let findings = results.claims.iter();
+        let findings = findings.filter(|finding| is_entry_claim(&finding.claim));
+        let verdicts: Vec<Verdict> = findings.clone().map(|finding| finding.verdict).collect();
         let is_open = verdicts.contains(&Verdict::Inconclusive)
             || self.verdicts.contains(&Verdict::Inconclusive);
 
+        // More replicates do not widen a range.
+        let open: Vec<_> = findings
+            .filter(|it| it.verdict == Verdict::Inconclusive)
+            .collect();
+        let is_withheld = !open.is_empty() && open.iter().all(|it| it.raised.is_some());
+
         self.can_decide = is_open
+            && !is_withheld
             && !self.has_identical_replicates()
             && self
                 .manifest
@@ -158,7 +162,9 @@ impl Leaderboard<'_> {
         });
         let answer = match (winners.as_str(), open.as_str()) {
             ("", "") => "No.".to_owned(),
-            ("", _) if self.has_identical_replicates() => "Undecided.".to_owned(),
+            ("", _) if self.has_identical_replicates() || has_open_edge(&rows) => {
+                "Undecided.".to_owned()
+            }
             ("", open) => format!("Not significantly. More replicates may decide it for {open}."),
             (winners, "") => format!("Yes: {winners}."),
             (winners, open) => format!("Yes: {winners}. Undecided: {open}."),
@@ -242,6 +248,10 @@ fn verdict_of(rows: &[Comparison]) -> Verdict {
     }
 }
 
+fn has_open_edge(rows: &[Comparison]) -> bool {
+    rows.iter().any(|row| row.open_edge.is_some())
+}
+
 const fn answer_word(verdict: Verdict) -> &'static str {
     match verdict {
         Verdict::Reproduced => "Yes",
@@ -259,6 +269,8 @@ fn leader_answer(manifest: &Manifest, leader: &Standing, rows: &[Comparison]) ->
         format!("Only {name} ran.")
     } else if close.is_empty() {
         format!("The leader is {name}. It is significantly ahead of all others.")
+    } else if has_open_edge(rows) {
+        format!("The leader is {name}, but its lead over {close} is undecided.")
     } else {
         format!("The leader is {name}, but its lead over {close} is not significant.")
     };

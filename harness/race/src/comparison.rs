@@ -27,6 +27,9 @@ pub struct Comparison {
     /// Whether the replicates repeat one difference, so that the interval is unbounded.
     #[serde(skip)]
     pub(super) lacks_variance: bool,
+    /// The id of the losing method, if a wider range of its step size could reverse the result. That is then undecided.
+    #[serde(skip)]
+    pub(super) open_edge: Option<String>,
 }
 
 /// The amount by which one method's metric or loss is better than another's.
@@ -90,6 +93,7 @@ impl Comparison {
                 high: interval.high,
             }),
             lacks_variance,
+            open_edge: None,
         }
     }
 

@@ -14,6 +14,7 @@ use kit_race::names::{self, FINAL_METRIC, INITIAL_LOSS, LINEAR, LOSS, METRIC, RE
 
 use super::cells::control_points;
 use super::comparison::corrected;
+use super::edges::OpenEdges;
 use super::runs::{Runs, ScoredRun, differences, replicate_scores};
 use super::speedup::ReferenceCurve;
 use super::tuning::{TriedChoices, tried_choices};
@@ -78,6 +79,7 @@ pub struct Leaderboard<'a> {
     pub(super) manifest: &'a Manifest,
     pub(super) runs: Runs,
     pub(super) tried_choices: TriedChoices,
+    pub(super) open_edges: OpenEdges,
     /// The ids of the problems.
     pub(super) problems: Vec<String>,
     /// Whether each entry beats every baseline, in the order of the standings.
@@ -130,6 +132,7 @@ impl<'a> Leaderboard<'a> {
             terms: String::new(),
             manifest,
             problems: problems.into_iter().cloned().collect(),
+            open_edges: OpenEdges::new(results.size, report, &runs),
             runs,
             tried_choices: report
                 .tables
@@ -261,7 +264,19 @@ impl<'a> Leaderboard<'a> {
         let [first, second] = methods.map(|method| replicate_scores(self.runs.of(&method.id)));
         let leads = differences(&first, &second);
         let lacks_variance = self.lacks_variance(&first, &second);
-        Comparison::new(names, &leads, level, self.is_linear(), lacks_variance)
+        let mut row = Comparison::new(names, &leads, level, self.is_linear(), lacks_variance);
+
+        let could_win = |(method, deficit): &(&Standing, f64)| {
+            (0.0..self.open_edges.gain(&method.id, None)).contains(deficit)
+        };
+        let deficits = [(methods[0], -mean(&leads)), (methods[1], mean(&leads))];
+        if row.verdict != "undecided"
+            && let Some((loser, _)) = deficits.into_iter().find(could_win)
+        {
+            row.verdict = "undecided";
+            row.open_edge = Some(loser.id.clone());
+        }
+        row
     }
 
     /// Compares every other method with a workload's own recipe, at a level that is corrected for their number.

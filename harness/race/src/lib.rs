@@ -13,6 +13,7 @@ mod chart;
 mod citation;
 mod collect;
 mod comparison;
+mod edges;
 pub mod entries;
 mod figures;
 mod frames;

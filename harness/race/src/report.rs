@@ -1,7 +1,9 @@
 //! Supplies a race's parts of a report.
 
+use harness_core::claims::Finding;
 use harness_core::manifest::Manifest;
 use harness_core::{RunTable, Size};
+use harness_formats::trials::TRIALS;
 use harness_report::figure::{WIDE, WIDTH};
 use harness_report::frames::Frames;
 use harness_report::latex::{ClaimsLayout, Document};
@@ -11,7 +13,7 @@ use harness_report::{
 
 use crate::chart::{CHART, chart};
 use crate::figures::figures;
-use crate::{Leaderboard, citation, collect, frames, has_checks, latex, page};
+use crate::{Leaderboard, RUNS, citation, collect, edges, frames, has_checks, latex, page};
 
 /// The report of a race. It looks like a paper's until the leaderboard is complete.
 #[derive(Clone, Copy, Debug)]
@@ -20,6 +22,14 @@ pub struct RaceReport;
 impl ReportKind for RaceReport {
     fn collect(&self, manifest: &Manifest, size: Size, runs: &RunTable, report: &mut Report) {
         collect::collect(manifest, size, runs, report);
+    }
+
+    fn tuning_tables(&self) -> &'static [&'static str] {
+        &[RUNS, TRIALS]
+    }
+
+    fn withhold(&self, manifest: &Manifest, size: Size, report: &Report, findings: &mut [Finding]) {
+        edges::withhold(manifest, size, report, findings);
     }
 
     fn front_page(&self, renderer: &mut Renderer<'_>) -> Result<(), ReportError> {

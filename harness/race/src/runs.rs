@@ -6,6 +6,7 @@ use harness_core::axes::Axes;
 use harness_core::statistics::mean;
 use harness_core::value::Value;
 use harness_formats::summaries::TableRows;
+use harness_formats::trials::TRIAL;
 use kit_race::names::{FURTHER_RUNS, SCORE};
 
 /// The conditions on which methods compete.
@@ -52,30 +53,11 @@ pub(super) struct Runs(pub(super) BTreeMap<String, Vec<ScoredRun>>);
 impl Runs {
     /// Groups a table's rows into runs. The axis `owner` identifies the method.
     pub(super) fn new(table: &TableRows, owner: &str) -> Self {
-        let keys = [owner, "problem", "budget", "replicate"].map(str::to_owned);
-        let mut points: BTreeMap<&Axes, BTreeMap<String, f64>> = BTreeMap::new();
-        for row in &table.rows {
-            let scalars = points.entry(&row.axes).or_default();
-            scalars.insert(row.metric.clone(), row.y.median);
-        }
-
-        let runs = points.into_iter().filter_map(|(axes, scalars)| {
-            let run = ScoredRun {
-                case: Case {
-                    problem: axes.get("problem")?.to_string(),
-                    budget: axes.get("budget")?.clone(),
-                    others: axes.without(&keys),
-                },
-                replicate: axes.get("replicate")?.as_f64()? as u32,
-                scalars,
-            };
-            run.get(SCORE)?;
-            Some((axes.get(owner)?.to_string(), run))
-        });
-
         let mut methods: BTreeMap<String, Vec<ScoredRun>> = BTreeMap::new();
-        for (method, run) in runs {
-            methods.entry(method).or_default().push(run);
+        for (method, run) in scalars_by_run(table, owner) {
+            if run.get(SCORE).is_some() {
+                methods.entry(method).or_default().push(run);
+            }
         }
         for runs in methods.values_mut() {
             runs.sort_by(|a, b| (&a.case, a.replicate).cmp(&(&b.case, b.replicate)));
@@ -112,6 +94,30 @@ impl Runs {
         let is_complete = self.0.values().all(|runs| runs.len() == expected);
         is_complete.then_some(replicates)
     }
+}
+
+/// Returns the scalars of each run in a table, or of each trial, with its value of the axis `owner`.
+pub(super) fn scalars_by_run(table: &TableRows, owner: &str) -> Vec<(String, ScoredRun)> {
+    let keys = [owner, "problem", "budget", "replicate", TRIAL].map(str::to_owned);
+    let mut points: BTreeMap<&Axes, BTreeMap<String, f64>> = BTreeMap::new();
+    for row in &table.rows {
+        let scalars = points.entry(&row.axes).or_default();
+        scalars.insert(row.metric.clone(), row.y.median);
+    }
+
+    let runs = points.into_iter().filter_map(|(axes, scalars)| {
+        let run = ScoredRun {
+            case: Case {
+                problem: axes.get("problem")?.to_string(),
+                budget: axes.get("budget")?.clone(),
+                others: axes.without(&keys),
+            },
+            replicate: axes.get("replicate")?.as_f64()? as u32,
+            scalars,
+        };
+        Some((axes.get(owner)?.to_string(), run))
+    });
+    runs.collect()
 }
 
 /// Returns each replicate's mean score over the cases.

@@ -137,7 +137,33 @@ impl Leaderboard<'_> {
             decline,
             tuned_once,
         ];
-        caveats.into_iter().flatten().collect()
+        let caveats = caveats.into_iter().flatten();
+        caveats.chain(self.open_edge_caveats()).collect()
+    }
+
+    /// Explains the comparisons that are undecided because the losing method still improves at the edge of a range.
+    fn open_edge_caveats(&self) -> Vec<String> {
+        let with_recipe = self.recipe_comparisons();
+        let rows = self.comparisons.iter().chain(&self.entry_comparisons);
+        let mut opponents: BTreeMap<&str, BTreeSet<&str>> = BTreeMap::new();
+        for row in rows.chain(&with_recipe) {
+            if let Some(loser) = &row.open_edge {
+                let is_entry = short_name(self.manifest, loser) == row.entry;
+                let opponent = if is_entry { &row.baseline } else { &row.entry };
+                let names = opponents.entry(loser).or_default();
+                names.insert(self.name(opponent));
+            }
+        }
+
+        let caveats = opponents.into_iter().map(|(loser, opponents)| {
+            format!(
+                "{}, so a wider range could reverse its loss to {}.{}",
+                self.open_edges.fact(self.manifest, loser),
+                list(opponents),
+                self.open_edges.remedy(loser)
+            )
+        });
+        caveats.collect()
     }
 
     /// Names the problems without which another method would lead.

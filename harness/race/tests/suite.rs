@@ -422,3 +422,75 @@ fn a_fall_within_wide_noise_is_undecided_and_other_rules_are_not_compared() {
     let changes = changes(results(&manifest, runs));
     assert!(changes.has_other_rules && changes.changes.is_empty());
 }
+
+/// Returns the verdict of `mine` against Muon, which leads by 0.009, and the caveats, if the trials of `mine` have these
+/// values of one parameter and these factors of its loss.
+fn against_muon(name: &str, values: [f64; 4], factors: [f64; 4]) -> (&'static str, String) {
+    let manifest = parse(MANIFEST);
+    let results = edited(&manifest, "mine+01", |run| {
+        let scalars = &mut run.records.scalars;
+        let loss = scalars[LOSS];
+        scalars.retain(|name, _| Scalar::parse(name).is_none());
+        for (trial, (value, factor)) in (1..).zip(values.into_iter().zip(factors)) {
+            scalars.insert(Scalar::TrialError(trial).to_string(), factor * loss);
+            scalars.insert(Scalar::TrialValue(trial, name).to_string(), value);
+            if factor <= 1.0 {
+                let edge = f64::from(trial == 4) - f64::from(trial == 1);
+                scalars.insert(Scalar::Tuned(name).to_string(), value);
+                scalars.insert(Scalar::Edge(name).to_string(), edge);
+            }
+        }
+    });
+    let board = board(&results);
+    let verdict = |baseline| {
+        board
+            .comparison("mine", baseline)
+            .expect("both ran")
+            .verdict
+    };
+    assert_eq!(
+        verdict("adamw"),
+        "better",
+        "a winner's edge does not matter"
+    );
+    (verdict("muon"), board.caveats().join(" "))
+}
+
+#[test]
+fn a_loss_is_undecided_while_a_step_size_improves_at_its_edge() {
+    let decades = [1e-4, 1e-3, 1e-2, 1e-1];
+    let (verdict, caveats) = against_muon("h", decades, [1.5, 1.3, 1.1, 1.0]);
+    assert_eq!(verdict, "undecided");
+    for words in [
+        "`h` still improves at the upper edge",
+        "Muon",
+        "`h` up to 10.",
+    ] {
+        assert!(caveats.contains(words), "{caveats}");
+    }
+
+    for (name, values, factors, expected) in [
+        ("h", decades, [1.0, 1.1, 1.3, 1.5], "undecided"),
+        (
+            "lr",
+            [0.1, 0.2, 0.3, 0.4],
+            [1.5, 1.3, 1.1, 1.0],
+            "undecided",
+        ),
+        // The range is many decades too low, so two more would gain little.
+        (
+            "h",
+            decades,
+            [1.000_041, 1.000_04, 1.000_036, 1.0],
+            "undecided",
+        ),
+        // A valley, a plateau and a momentum.
+        ("h", decades, [1.5, 1.1, 1.0, 1.3], "worse"),
+        ("h", decades, [1.5, 1.05, 1.001, 1.0], "worse"),
+        ("beta", [0.6, 0.8, 0.9, 0.98], [1.5, 1.3, 1.1, 1.0], "worse"),
+    ] {
+        let (verdict, caveats) = against_muon(name, values, factors);
+        assert_eq!(verdict, expected, "{name} {factors:?}");
+        assert_eq!(caveats.contains("wider range"), expected == "undecided");
+    }
+}

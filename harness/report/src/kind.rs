@@ -1,5 +1,6 @@
 //! The parts of a report that depend on what its manifest describes.
 
+use harness_core::claims::Finding;
 use harness_core::manifest::Manifest;
 use harness_core::{RunTable, Size};
 use harness_formats::error::ReportError;
@@ -15,6 +16,14 @@ use crate::results::{Report, Results};
 pub trait ReportKind: Sync {
     /// Adds the tables and figures that the manifest does not declare.
     fn collect(&self, _: &Manifest, _: Size, _: &RunTable, _: &mut Report) {}
+
+    /// Returns the names of the collected tables that [`Self::withhold`] reads.
+    fn tuning_tables(&self) -> &'static [&'static str] {
+        &[]
+    }
+
+    /// Leaves the findings undecided that its own doubts could change. They are in the order of the manifest's claims.
+    fn withhold(&self, _: &Manifest, _: Size, _: &Report, _: &mut [Finding]) {}
 
     /// Adjusts the plot of a figure that the manifest declares.
     fn adjust_plot(&self, source: &PlotSource<'_>, plot: &mut Plot) {

@@ -35,6 +35,7 @@ mod sweep;
 mod tally;
 mod templates;
 mod tuning;
+mod verdicts;
 mod warnings;
 
 pub use citation::citation;
@@ -75,4 +76,4 @@ pub use stability::{Flips, JudgedSeeds, OtherSeeds, Stability, StabilityEntry, s
 pub use suspect::{SuspectRuns, find_suspects};
 pub use sweep::{Sweep, SweepTable, TunedAxes};
 pub use tally::{SeedsByPaper, Tally};
-pub use tuning::{tuned_values, tuning_warnings};
+pub use tuning::{fall_beyond_edge, tuned_values, tuning_warnings};

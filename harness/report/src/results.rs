@@ -15,13 +15,11 @@ use harness_core::manifest::{ExperimentSpec, Figure, Manifest};
 use harness_core::paper::Check;
 use harness_core::run::RunTable;
 use harness_core::size::Size;
-use harness_core::tuning::{CANDIDATES, CHOICES};
 
 use crate::collect::collect;
 use crate::files::{Files, Synced, file_names, sync};
 use crate::kind::ReportKind;
 use crate::stability::{JudgedSeeds, OtherSeeds};
-use crate::tuning::Check as TuningCheck;
 use harness_formats::error::ReportError;
 use harness_formats::outcomes::CellRow;
 use harness_formats::summaries::{FigureRow, TableRow, TableRows};
@@ -110,15 +108,12 @@ impl Report {
     ///
     /// # Errors
     /// A file that is missing or damaged, with the line at fault.
-    pub fn read_for_verdicts(folder: &Path) -> Result<Self, ReportError> {
-        let mut report = Self {
-            measurements: Self::read_measurements(folder)?,
-            ..Self::default()
-        };
+    pub fn read_for_verdicts(folder: &Path, kind: &dyn ReportKind) -> Result<Self, ReportError> {
+        let mut report = Self::from(Self::read_measurements(folder)?);
         let folder = folder.join("tables");
         for name in file_names(&folder)? {
             if let Some(stem) = name.strip_suffix(".csv")
-                && (stem.ends_with(CHOICES) || stem.ends_with(CANDIDATES))
+                && Self::is_for_verdicts(kind, stem)
             {
                 let table = read_file(&folder.join(&name), read_table)?;
                 report.tables.insert(stem.to_owned(), table);
@@ -177,8 +172,8 @@ pub struct Context {
     /// Whether the user changed the grid. A statistic that cannot be computed on it leaves its claim
     /// untested instead of failed.
     pub is_changed_grid: bool,
-    /// The measurements of the committed `quick` report, if this is another size.
-    pub at_quick: Vec<Measurement>,
+    /// What the verdicts of the committed `quick` report depend on, if this is another size.
+    pub at_quick: Report,
     /// The claims evaluated under other root seeds: at this size, or at `quick` if that is all there is.
     pub other_seeds: Option<Arc<JudgedSeeds>>,
     /// The results of the paper's other runs.
@@ -252,30 +247,34 @@ impl<'a> Results<'a> {
             claims::excuse_changed_grid(manifest, &mut measurements);
         }
         let report = collect(manifest, kind, size, runs, measurements);
-        Self::judge(manifest, size, report, context)
+        Self::judge(manifest, kind, size, report, context)
     }
 
     /// Evaluates the measurements of a report.
-    pub fn judge(manifest: &'a Manifest, size: Size, report: Report, context: &Context) -> Self {
+    pub fn judge(
+        manifest: &'a Manifest,
+        kind: &dyn ReportKind,
+        size: Size,
+        report: Report,
+        context: &Context,
+    ) -> Self {
         let measurements = &report.measurements;
-        let mut findings = claims::judge_at(manifest, size, measurements);
+        let findings = report.findings(manifest, kind, size);
         let flips = match &context.other_seeds {
             None => Vec::new(),
             Some(seeds) if seeds.size == size => seeds.flips(&findings),
-            Some(seeds) => seeds.flips(&claims::judge_at(manifest, Size::Quick, &context.at_quick)),
+            Some(seeds) => seeds.flips(&context.at_quick.findings(manifest, kind, Size::Quick)),
         };
-
-        // Other seeds have no tables of tuning, so they were compared with the verdicts before this step.
-        let check = TuningCheck::new(manifest, size, &report, &[]);
-        for (claim, finding) in manifest.claims.iter().zip(&mut findings) {
-            check.withhold(claim, finding);
-        }
 
         let claims = findings.into_iter().map(|finding| {
             let stability = flips.iter().find(|flips| flips.claim == finding.claim);
             JudgedClaim {
                 under_other_seeds: stability.map(|flips| flips.seeds),
-                is_as_at_quick: claims::is_same(&finding.claim, &context.at_quick, measurements),
+                is_as_at_quick: claims::is_same(
+                    &finding.claim,
+                    &context.at_quick.measurements,
+                    measurements,
+                ),
                 finding,
             }
         });

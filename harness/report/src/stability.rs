@@ -5,18 +5,21 @@ use std::collections::BTreeMap;
 use std::path::Path;
 
 use harness_core::axes::Axes;
-use harness_core::claims::{self, Finding, Measured, Measurement, PartState, RowKind, Verdict};
+use harness_core::claims::{Finding, Measured, Measurement, PartState, RowKind, Verdict};
 use harness_core::manifest::Manifest;
 use harness_core::size::Size;
 use harness_core::statistics::{Interval, binomial_interval};
 use minijinja::{Value, context};
 
 use crate::files::read_if_present;
+use crate::kind::ReportKind;
+use crate::results::Report;
 use crate::tally::{SeedsByPaper, Tally};
 use crate::templates;
 use harness_formats::axes_text::{decode, encode};
 use harness_formats::csv::{self, Audience, number, rows};
 use harness_formats::error::ReportError;
+use harness_formats::summaries::{Summary, TableRow, TableRows};
 use harness_formats::{column, table};
 
 /// The last column exists only in tables that have a row for it.
@@ -27,8 +30,9 @@ const COLUMNS: [&str; 7] = ["cells", "seed", "claim", "test", "group", "values",
 pub struct Stability {
     /// A digest of the cells and of what the committed report measured in them.
     pub cells: String,
-    /// The measurements under each seed; those of controls are not kept.
-    pub seeds: Vec<Vec<Measurement>>,
+    /// The measurements and the tables of tuning under each seed. The measurements of controls are not kept, and
+    /// versions up to 0.14 kept no tables.
+    pub seeds: Vec<Report>,
 }
 
 /// The same claims evaluated under each seed.
@@ -144,7 +148,7 @@ impl Stability {
 
             let seed: usize = row.value("seed")?;
             if seed == stability.seeds.len() {
-                stability.seeds.push(Vec::new());
+                stability.seeds.push(Report::default());
             }
             if seed + 1 != stability.seeds.len() {
                 return Err(row.damaged(format!("seed {seed} out of order")));
@@ -153,13 +157,24 @@ impl Stability {
             let claim = row.text("claim")?;
             let test = row.text("test")?;
             let group = row.decoded("group", decode)?;
-            let kind = RowKind::parse(if has_audit { row.text("audit")? } else { "" });
+            let audit = if has_audit { row.text("audit")? } else { "" };
+            if claim.is_empty() {
+                let summary = TableRow {
+                    axes: group,
+                    metric: audit.to_owned(),
+                    y: row.decoded("values", decode_summary)?,
+                };
+                add_row(&mut stability.seeds[seed].tables, test, summary);
+                continue;
+            }
+
+            let kind = RowKind::parse(audit);
             for (position, word) in (0_u32..).zip(row.text("values")?.split(' ')) {
                 let numbered = word
                     .split_once('=')
                     .and_then(|(number, word)| Some((number.parse().ok()?, word)));
                 let (replicate, word) = numbered.unwrap_or((position, word));
-                stability.seeds[seed].push(Measurement {
+                stability.seeds[seed].measurements.push(Measurement {
                     claim: claim.to_owned(),
                     test: test.to_owned(),
                     group: group.clone(),
@@ -174,45 +189,89 @@ impl Stability {
 
     /// Returns the bytes of `<slug>.csv`: one row for each seed, test and group, with the values of all replicates
     /// in order, or as `REPLICATE=VALUE` after a gap. Only the first row has the digest in `cells`.
+    ///
+    /// A row without a claim belongs to the table of tuning that `test` names, and has its metric in `audit`.
     pub fn to_csv(&self) -> Vec<u8> {
-        let mut lines: Vec<(u64, &Measurement, String)> = Vec::new();
-        for (seed, measurements) in (0..).zip(&self.seeds) {
-            let claim_rows: Vec<&Measurement> = measurements
-                .iter()
-                .filter(|row| row.kind.affects_verdict())
-                .collect();
-            for replicates in claim_rows.chunk_by(|a, b| a.is_same_part(b)) {
-                lines.push((seed, replicates[0], encode_replicates(replicates)));
+        // Each line has its seed, and the fields from `claim` on.
+        let mut lines: Vec<(u64, [String; 5])> = Vec::new();
+        for (seed, report) in (0..).zip(&self.seeds) {
+            let rows = report.measurements.iter();
+            let rows: Vec<&Measurement> = rows.filter(|row| row.kind.affects_verdict()).collect();
+            for replicates in rows.chunk_by(|a, b| a.is_same_part(b)) {
+                let row = replicates[0];
+                let (claim, test, audit) =
+                    (row.claim.clone(), row.test.clone(), row.kind.to_string());
+                let values = encode_replicates(replicates);
+                lines.push((seed, [claim, test, encode(&row.group), values, audit]));
+            }
+            for (name, table) in &report.tables {
+                for TableRow { axes, metric, y } in &table.rows {
+                    let values = format!("{} {:?} {:?} {:?}", y.n, y.median, y.low, y.high);
+                    lines.push((
+                        seed,
+                        [
+                            String::new(),
+                            name.clone(),
+                            encode(axes),
+                            values,
+                            metric.clone(),
+                        ],
+                    ));
+                }
             }
         }
 
         let digests = std::iter::once(self.cells.as_str()).chain(std::iter::repeat(""));
-        let rows = || lines.iter().map(|(_, row, _)| row);
         let mut columns = vec![
             column("cells", digests.take(lines.len())),
-            column("seed", lines.iter().map(|(seed, ..)| *seed)),
-            column("claim", rows().map(|row| row.claim.as_str())),
-            column("test", rows().map(|row| row.test.as_str())),
-            column("group", rows().map(|row| encode(&row.group))),
-            column("values", lines.iter().map(|(.., values)| values.as_str())),
+            column("seed", lines.iter().map(|(seed, _)| *seed)),
         ];
-        if rows().any(|row| !row.is_claim()) {
-            columns.push(column("audit", rows().map(|row| row.kind.to_string())));
+        for (index, name) in COLUMNS[2..].iter().enumerate() {
+            let fields = lines.iter().map(|(_, fields)| fields[index].as_str());
+            columns.push(column(name, fields));
+        }
+        if lines.iter().all(|(_, [.., audit])| audit.is_empty()) {
+            columns.pop();
         }
         csv::write([table(columns)], Audience::Report)
     }
 
     /// Evaluates the claims under each seed.
-    pub fn judge(&self, manifest: &Manifest, size: Size) -> JudgedSeeds {
+    pub fn judge(&self, manifest: &Manifest, kind: &dyn ReportKind, size: Size) -> JudgedSeeds {
         let seeds = self.seeds.iter();
         JudgedSeeds {
             size,
             cells: self.cells.clone(),
-            findings: seeds
-                .map(|measured| claims::judge_at(manifest, size, measured))
-                .collect(),
+            findings: seeds.map(|it| it.findings(manifest, kind, size)).collect(),
         }
     }
+}
+
+/// Adds a row to the table with this name, which gains the row's axes.
+fn add_row(tables: &mut BTreeMap<String, TableRows>, name: &str, row: TableRow) {
+    let table = tables.entry(name.to_owned()).or_default();
+    for axis in row.axes.names() {
+        if let Err(index) = table.axes.binary_search_by(|it| it.as_str().cmp(axis)) {
+            table.axes.insert(index, axis.to_owned());
+        }
+    }
+    table.rows.push(row);
+}
+
+/// Parses the `values` of a table's row: its number of runs, its median and its range.
+fn decode_summary(text: &str) -> Result<Summary, String> {
+    let parse = || {
+        let [n, median, low, high] = text.split(' ').collect::<Vec<_>>()[..] else {
+            return None;
+        };
+        Some(Summary {
+            n: n.parse().ok()?,
+            median: median.parse().ok()?,
+            low: low.parse().ok()?,
+            high: high.parse().ok()?,
+        })
+    };
+    parse().ok_or_else(|| format!("`{text}` is not a count and three numbers"))
 }
 
 impl JudgedSeeds {

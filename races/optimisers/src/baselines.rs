@@ -44,13 +44,14 @@ impl Optimiser {
 }
 
 impl Baseline for Optimiser {
+    // Each range extends beyond the best rates of all problems. On the quadratic, that of AdaGrad-Norm grows with the budget.
     const ALL: &'static [Self] = &[
-        Self::new("adagrad-norm", adagrad_norm, 1.5, 1500.0),
-        Self::new("adam", adam, 6e-3, 20.0),
-        Self::new("averaged-sgd", averaged_sgd, 1e-2, 10.0),
-        Self::new("muon", muon, 6e-3, 20.0),
+        Self::new("adagrad-norm", adagrad_norm, 0.5, 5e5),
+        Self::new("adam", adam, 2e-3, 40.0),
+        Self::new("averaged-sgd", averaged_sgd, 4e-3, 10.0),
+        Self::new("muon", muon, 2e-3, 40.0),
         Self::new("nesterov", nesterov, 5e-3, 2.0),
-        Self::new("schedule-free", schedule_free, 1e-2, 4.0),
+        Self::new("schedule-free", schedule_free, 4e-3, 15.0),
     ];
 
     fn name(&self) -> &'static str {

@@ -155,6 +155,25 @@ fn only_the_root_of_the_project_crate_imports_maintenance() {
     assert_eq!(imports, Imports::new());
 }
 
+#[test]
+fn only_one_judge_gives_verdicts_outside_the_core() {
+    let mut callers = Vec::new();
+    for name in [
+        "cli",
+        "cluster",
+        "project",
+        "race",
+        "report",
+        "site",
+        "study/report",
+    ] {
+        let modules = sources(name).into_iter();
+        let modules = modules.filter(|(_, code)| code.contains("judge_at"));
+        callers.extend(modules.map(|(module, _)| format!("{name}/{}", module.join("/"))));
+    }
+    assert_eq!(callers, ["report/verdicts"], "call `Report::findings`");
+}
+
 /// Returns the files on the path of a paper that import code of studies, races or own data.
 fn crossings(name: &str) -> BTreeSet<String> {
     let is_in = |module: &[String], names: &[&str]| module.iter().any(|it| names.contains(&&**it));

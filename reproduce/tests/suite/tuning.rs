@@ -185,6 +185,42 @@ fn a_narrow_grid_withholds_the_verdict_until_it_is_accepted() {
 
 #[test]
 #[ignore = "needs Python"]
+fn other_seeds_confirmations_and_held_out_problems_doubt_a_narrow_grid_too() {
+    let folder = valleys();
+    let problem = "[[held-out]]\nname = \"Shifted\"\ntests = \"C1\"\nset = { shift = 0.5 }\n";
+    let manifest = MANIFEST.replace("0.25, 1, 4, 16, 64", "1, 4, 16, 64") + problem;
+    folder.write("paper.toml", &manifest);
+    folder.write(".gitignore", "runs\nscratch\n__pycache__\n*.py\n");
+    folder.succeed(&["run"]);
+    folder.succeed(&["run", "--size", "full"]);
+    commit(&folder);
+
+    printed(&folder, "stability --held-out");
+    let held_out = read(&folder, "reports/stability/held-out/halving.csv");
+    assert_says(&held_out, &[",undecided,", "edge of its grid"]);
+
+    folder.succeed(&["stability", "--seeds", "2"]);
+    folder.succeed(&["stability", "--confirm"]);
+    let seeds = || read(&folder, "reports/stability/quick/README.md");
+    assert_says(
+        &seeds(),
+        &["| C1 | inconclusive | 0 ✅, 2 ❔, 0 ❌ | 0 of 2 |"],
+    );
+    let claim = read(&folder, "reports/paper/halving/claims/C1.md");
+    assert_says(&claim, &["on new seeds: inconclusive"]);
+
+    // A table of an earlier version has no rows of tuning, and keeps its verdicts.
+    let path = "reports/stability/quick/halving.csv";
+    let table = read(&folder, path);
+    let lines = table.split_inclusive('\n');
+    let earlier: String = lines.filter(|line| !line.contains(",,runs.")).collect();
+    folder.write(path, &earlier);
+    folder.succeed(&["report"]);
+    assert_says(&seeds(), &["2 ✅, 0 ❔, 0 ❌"]);
+}
+
+#[test]
+#[ignore = "needs Python"]
 fn a_coarse_grid_gets_values_to_add_and_keeps_its_verdict() {
     let warning = "a finer one could change the verdict of C1: add 1 for `method=old`";
     let folder = valleys();

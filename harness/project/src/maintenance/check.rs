@@ -6,9 +6,10 @@ use std::path::Path;
 use anyhow::Result;
 use harness_core::diagnostics::listed;
 use harness_core::{Size, grid, manifest};
-use harness_report::{Context, Report, Results};
+use harness_report::{Context, Report};
 
 use crate::maintenance::{held_out, requirements};
+use crate::optional::judge;
 use crate::publish::committed::{committed_claims, committed_folder};
 use crate::records::evidence::stability::{self, TableState};
 use crate::records::evidence::{confirmation, recorded};
@@ -243,7 +244,7 @@ fn report_problems(project: &Project, paper: &LoadedPaper, size: Size) -> Result
     if !folder.is_dir() {
         return Ok(vec![format!("reports/{size}/{slug} is missing; {command}")]);
     }
-    let results = Results::judge(
+    let results = judge(
         &paper.manifest,
         size,
         Report::read(&folder)?,

@@ -4,15 +4,16 @@ use std::collections::BTreeSet;
 
 use anyhow::{Result, bail};
 use harness_core::Size;
-use harness_core::claims::{self, Measurement, Verdict};
+use harness_core::claims::Verdict;
 use harness_core::manifest::Manifest;
-use harness_report::{Stability, write_atomically};
+use harness_report::{Report, Stability, write_atomically};
 use harness_scheduler::Work;
 
 use super::stability::execution::run_cells;
 use super::stability::{FragileClaim, StabilityRequest, missing_result};
 use crate::error::usage_error;
-use crate::publish::committed::measurements;
+use crate::optional::{findings, measure_claims};
+use crate::publish::committed::verdict_data;
 use crate::publish::render::render_again;
 use crate::records::evidence::confirmation::{self, FOLDER, table_digest, table_path};
 use crate::records::evidence::digest::cells;
@@ -72,7 +73,7 @@ fn confirm(
 ) -> Result<Vec<FragileClaim>> {
     let slug = paper.slug();
     let (manifest, committed) = deciding(project, paper)?;
-    if committed.is_empty() {
+    if committed.measurements.is_empty() {
         let program = project.call();
         return usage_error(format!(
             "{slug} has no full-size results to confirm; run `{program} run {slug} --size full` first"
@@ -92,16 +93,18 @@ fn confirm(
     if let Some(problem) = runs.runs().iter().find_map(missing_result) {
         bail!("{slug} is not confirmed, because {problem}");
     }
-    let mut measured = claims::measure(&manifest, paper.paper.checks, SIZE, &runs);
-    let first_findings = claims::judge_at(&manifest, SIZE, &committed);
-    let second_findings = claims::judge_at(&manifest, SIZE, &measured);
+    let mut measured = measure_claims(&paper.paper, &manifest, SIZE, &runs);
+    let first_findings = findings(&manifest, SIZE, &committed);
+    let second_findings = findings(&manifest, SIZE, &measured);
     let failed = second_findings
         .iter()
         .filter(|it| it.verdict == Verdict::NotReproduced);
-    measured.extend(failed.map(|it| confirmation::failure(&it.claim)));
+    measured
+        .measurements
+        .extend(failed.map(|it| confirmation::failure(&it.claim)));
 
     let table = Stability {
-        cells: table_digest(&paper.manifest, &manifest, &committed),
+        cells: table_digest(&paper.manifest, &manifest, &committed.measurements),
         seeds: vec![measured],
     };
     write_atomically(&table_path(&project.root, slug), &table.to_csv())?;
@@ -120,10 +123,12 @@ fn confirm(
     Ok(fragile.collect())
 }
 
-/// Returns the manifest of the deciding claims, without controls, and their committed full-size measurements.
-fn deciding(project: &Project, paper: &LoadedPaper) -> Result<(Manifest, Vec<Measurement>)> {
-    let committed = measurements(project, SIZE, paper.slug())?;
-    Ok(confirmation::deciding(&paper.manifest, &committed))
+/// Returns the manifest of the deciding claims, without controls, and what their committed full-size verdicts depend on.
+fn deciding(project: &Project, paper: &LoadedPaper) -> Result<(Manifest, Report)> {
+    let mut committed = verdict_data(project, &paper.manifest, SIZE)?;
+    let (manifest, rows) = confirmation::deciding(&paper.manifest, &committed.measurements);
+    committed.measurements = rows;
+    Ok((manifest, committed))
 }
 
 /// Says whether a paper will need a new confirmation once these experiments have run again; `None` if it will not.

@@ -5,13 +5,14 @@ pub(super) mod execution;
 use std::time::Duration;
 
 use anyhow::{Result, bail};
-use harness_core::claims::{self, Verdict};
+use harness_core::claims::Verdict;
 use harness_core::manifest::Manifest;
 use harness_core::{Outcome, Run, RunTable, Size};
 use harness_report::{Report, Stability, Tally};
 use harness_scheduler::{Engine, Estimate, Execution, Work};
 
 use crate::error::usage_error;
+use crate::optional::measure_claims;
 use crate::publish::committed::{committed_folder, judged_seeds, measurements, stability_table};
 use crate::publish::render::render_again;
 use crate::publish::stability::pages;
@@ -129,17 +130,14 @@ fn stability(project: &Project, request: &StabilityRequest) -> Result<Vec<Fragil
             let runs = execution.tables.remove(loaded.slug()).unwrap_or_default();
             require_complete(project, loaded.slug(), size, &runs)?;
 
-            let mut report = Report {
-                measurements: claims::measure(manifest, loaded.paper.checks, size, &runs),
-                ..Report::default()
-            };
+            let mut report = measure_claims(&loaded.paper, manifest, size, &runs);
             redact(
                 project,
                 &loaded.manifest,
                 &folder(project, size),
                 &mut report,
             );
-            table.seeds.push(report.measurements);
+            table.seeds.push(report);
         }
     }
 

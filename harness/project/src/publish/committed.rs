@@ -12,6 +12,7 @@ use harness_core::{Cell, Size, grid};
 use harness_report::{Context, JudgedSeeds, Origin, Report, Results, Stability, write_atomically};
 use harness_scheduler::Work;
 
+use crate::optional::{judge, report_kind};
 use crate::publish::untracked::has_untracked_pages;
 use crate::records::evidence::digest::is_current;
 use crate::workspace::layout::COMMITTED;
@@ -46,8 +47,8 @@ pub(crate) fn context_of(
     rows: &[Measurement],
 ) -> Result<Context> {
     let at_quick = match size {
-        Size::Paper => measurements(project, Size::Quick, &manifest.paper.slug)?,
-        _ => Vec::new(),
+        Size::Paper => verdict_data(project, manifest, Size::Quick)?,
+        _ => Report::default(),
     };
 
     // A table of other seeds is shown only beside the cells and numbers for which it was measured.
@@ -56,7 +57,7 @@ pub(crate) fn context_of(
         Ok(seeds.filter(|seeds| is_current(&seeds.cells, manifest, size, rows)))
     };
     let other_seeds = match current(size, rows)? {
-        None if !at_quick.is_empty() => current(Size::Quick, &at_quick)?,
+        None if !at_quick.measurements.is_empty() => current(Size::Quick, &at_quick.measurements)?,
         seeds => seeds,
     };
     Ok(Context {
@@ -98,7 +99,7 @@ pub(crate) fn judged_seeds(
         return Ok(judged.clone());
     }
     let table = Stability::read(&stability_table(project, size, &key.0))?;
-    let judged = table.map(|table| Arc::new(table.judge(manifest, size)));
+    let judged = table.map(|table| Arc::new(table.judge(manifest, report_kind(manifest), size)));
     cache().insert(key, judged.clone());
     Ok(judged)
 }
@@ -116,6 +117,16 @@ pub(crate) fn measurements(project: &Project, size: Size, slug: &str) -> Result<
         Report::read_measurements(&folder)?
     } else {
         Vec::new()
+    })
+}
+
+/// Returns what a committed report's verdicts depend on; empty if there is no report.
+pub(crate) fn verdict_data(project: &Project, manifest: &Manifest, size: Size) -> Result<Report> {
+    let folder = committed_folder(project, size, &manifest.paper.slug);
+    Ok(if folder.is_dir() {
+        Report::read_for_verdicts(&folder, report_kind(manifest))?
+    } else {
+        Report::default()
     })
 }
 
@@ -164,7 +175,7 @@ pub(crate) fn committed_results<'a>(
         size,
         &report.measurements,
     )?;
-    Ok(Results::judge(&paper.manifest, size, report, &context))
+    Ok(judge(&paper.manifest, size, report, &context))
 }
 
 /// Evaluates the measurements of a committed report, without reading its figures and other tables.
@@ -174,8 +185,9 @@ pub(crate) fn committed_claims<'a>(
     size: Size,
     context: &Context,
 ) -> Result<Results<'a>> {
-    let report = Report::read_for_verdicts(&committed_folder(project, size, paper.slug()))?;
-    Ok(Results::judge(&paper.manifest, size, report, context))
+    let folder = committed_folder(project, size, paper.slug());
+    let report = Report::read_for_verdicts(&folder, report_kind(&paper.manifest))?;
+    Ok(judge(&paper.manifest, size, report, context))
 }
 
 /// Returns the command, seed and links that the report of a paper's own cells shows.

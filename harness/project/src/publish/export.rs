@@ -14,7 +14,7 @@ use harness_report::{Context, Files, Format, Origin, Results, RoCrate, export_as
 use harness_scheduler::Work;
 
 use crate::error::usage_error;
-use crate::optional::{measure, report_kind};
+use crate::optional::{judge, measure, report_kind};
 use crate::publish::committed::{
     committed_folder, committed_origin, committed_results, context, methodology_link, reported_work,
 };
@@ -223,7 +223,7 @@ fn export_variant(
             ));
         }
         Definition::Recorded(report) | Definition::Lost(report) => {
-            Results::judge(manifest, run.size, report, &context)
+            judge(manifest, run.size, report, &context)
         }
     };
 

@@ -8,9 +8,10 @@ use std::time::Duration;
 use harness_core::Size;
 use harness_core::claims::{Evidence, Holds};
 use harness_core::manifest::Manifest;
-use harness_report::{Context, Provenance, Report, Results};
+use harness_report::{Context, Provenance, Report};
 use harness_scheduler::Datasets;
 
+use crate::optional::judge;
 use crate::publish::committed::{committed_claims, committed_folder};
 use crate::records::evidence::held_out;
 use crate::run::execution::threads;
@@ -46,7 +47,7 @@ pub(crate) fn quote_full_size(
         // A variant lacks the confirmation, which belongs to the full-size results.
         && let Ok(own) = project.load_one(slug)
     {
-        let full = Results::judge(
+        let full = judge(
             &own.manifest,
             Size::Paper,
             report,

@@ -4,6 +4,7 @@ use anyhow::Result;
 use harness_core::Size;
 use harness_core::claims::Measurement;
 use harness_core::manifest::{ExperimentSpec, Manifest};
+use harness_core::tuning::{CANDIDATES, CHOICES};
 use harness_report::{Provenance, Report, write_atomically};
 
 use crate::publish::committed::committed_folder;
@@ -36,7 +37,7 @@ pub(crate) fn take_out(project: &Project, paper: &LoadedPaper, size: Size) -> Re
     }
 
     if size == Size::Paper && !moved.is_empty() {
-        record(project, slug, moved)?;
+        record(project, slug, moved, &report, &names)?;
     }
     stability::narrow(
         project,
@@ -83,8 +84,15 @@ fn remove_experiment(report: &mut Report, spec: &ExperimentSpec) {
     report.tables.remove(&format!("{name}.candidates"));
 }
 
-/// Adds measurements to the recorded ones, replacing those of the same claims.
-fn record(project: &Project, slug: &str, rows: Vec<Measurement>) -> Result<()> {
+/// Adds measurements to the recorded ones, replacing those of the same claims. Their verdicts also need the tables of
+/// tuning that `source` has for these experiments.
+fn record(
+    project: &Project,
+    slug: &str,
+    rows: Vec<Measurement>,
+    source: &Report,
+    experiments: &[&str],
+) -> Result<()> {
     let folder = on_request::folder(&project.root, slug);
     let mut report = Report::default();
     if folder.is_dir() {
@@ -93,6 +101,18 @@ fn record(project: &Project, slug: &str, rows: Vec<Measurement>) -> Result<()> {
     let is_replaced = |old: &Measurement| rows.iter().any(|new| new.claim == old.claim);
     report.measurements.retain(|old| !is_replaced(old));
     report.measurements.extend(rows);
-    write_atomically(&folder.join("claims.csv"), &report.files()["claims.csv"])?;
+    for experiment in experiments {
+        for name in [CHOICES, CANDIDATES].map(|suffix| format!("{experiment}{suffix}")) {
+            report
+                .tables
+                .extend(source.tables.get(&name).map(|table| (name, table.clone())));
+        }
+    }
+
+    let mut files = report.files();
+    files.remove("cells.csv");
+    for (name, bytes) in &files {
+        write_atomically(&folder.join(name), bytes)?;
+    }
     Ok(())
 }

@@ -9,11 +9,12 @@ use anyhow::{Context as _, Result};
 use harness_core::Size;
 use harness_core::manifest::{Quantity, Sentence};
 use harness_report::{
-    IndexEntry, OtherReports, Overview, PaperList, ParquetTable, Provenance, Report, Results,
-    SeedsByPaper, is_free_for_page, parquet_as_csv, splice, write_atomically,
+    IndexEntry, OtherReports, Overview, PaperList, ParquetTable, Provenance, Report, SeedsByPaper,
+    is_free_for_page, parquet_as_csv, splice, write_atomically,
 };
 use harness_scheduler::par_map;
 
+use crate::optional::judge;
 use crate::publish::committed::{committed_folder, context_of, other_seeds, write_or_check};
 use crate::workspace::layout::COMMITTED;
 use crate::workspace::{LoadedPaper, Project};
@@ -259,10 +260,7 @@ pub(crate) fn entry<'a>(
             };
             let rows = &report.measurements;
             let context = context_of(project, &paper.manifest, &paper.evidence, size, rows)?;
-            results.insert(
-                size,
-                Results::judge(&paper.manifest, size, report, &context),
-            );
+            results.insert(size, judge(&paper.manifest, size, report, &context));
         }
     }
     Ok(IndexEntry {

@@ -14,8 +14,8 @@ use harness_scheduler::{Execution, join};
 
 use super::destination::Destination;
 use super::outcome::Reference;
-use crate::optional::report_kind;
 use crate::optional::study::script::write_runs;
+use crate::optional::{judge, report_kind};
 use crate::publish::committed::{committed_origin, context_of, methodology_link};
 use crate::publish::digests::{self, with_digests};
 use crate::publish::full_size::with_full_size;
@@ -110,7 +110,7 @@ impl ReportWriter<'_> {
             destination.project.notice(&format!(
                 "the report's notes and errors omit these private paths: {names}"
             ));
-            results = Results::judge(manifest, results.size, results.report, &context);
+            results = judge(manifest, results.size, results.report, &context);
         }
         destination.keep_named(paper.slug, &results)?;
 
@@ -132,7 +132,7 @@ impl ReportWriter<'_> {
         }
 
         let context = self.context(&results.report)?;
-        let mut results = Results::judge(manifest, results.size, results.report, &context);
+        let mut results = judge(manifest, results.size, results.report, &context);
         results.source_files = destination.project.source_files(manifest);
 
         let (answer, reference) = if let Some(variant) = destination.variants.get(paper.slug) {
@@ -231,7 +231,7 @@ impl ReportWriter<'_> {
         let committed = Report::read(&project.reports(size).join(slug))
             .ok()
             .map(|report| {
-                Results::judge(
+                judge(
                     &original.manifest,
                     size,
                     report,

@@ -7,6 +7,7 @@ use harness_core::manifest::{HeldOutDigests, held_out_manifests, parse};
 use harness_core::{Axes, Paper};
 use harness_numerics::random::standard_normal;
 use harness_project::{Size, StabilityRequest};
+use harness_report::PaperReport;
 use harness_report::held_out::{Judged, RunLabels, append_look, read_runs, take_looks};
 use harness_testkit::tempfile::tempdir;
 use rand::SeedableRng as _;
@@ -35,6 +36,7 @@ fn looks_of(keys: &str, estimand: &str) -> impl Fn(&[f64], &[f64]) -> Vec<Judged
         let mut looks = Vec::new();
         let Ok(()) = take_looks::<Infallible>(
             &manifest,
+            &PaperReport,
             &declared[0],
             |manifest| {
                 let replicates = *manifest.experiments[0].replicates.at(Size::Paper);
@@ -52,7 +54,7 @@ fn looks_of(keys: &str, estimand: &str) -> impl Fn(&[f64], &[f64]) -> Vec<Judged
                         }
                     }));
                 }
-                Ok(rows)
+                Ok(rows.into())
             },
             |_, judged| {
                 looks.push(judged.clone());

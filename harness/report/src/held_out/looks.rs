@@ -9,6 +9,9 @@ use harness_core::Size;
 use harness_core::claims::{self, Finding, Measurement, PartState, Verdict};
 use harness_core::manifest::{HeldOutProblem, Manifest, TestName};
 
+use crate::kind::ReportKind;
+use crate::results::Report;
+
 /// The largest number of looks, including the first.
 pub const LOOKS: u32 = 4;
 
@@ -27,16 +30,17 @@ pub fn at_look(manifest: &Manifest, look: u32) -> Manifest {
 /// The first one of `measure` or `record`.
 pub fn take_looks<E>(
     manifest: &Manifest,
+    kind: &dyn ReportKind,
     problem: &HeldOutProblem,
-    mut measure: impl FnMut(&Manifest) -> Result<Vec<Measurement>, E>,
+    mut measure: impl FnMut(&Manifest) -> Result<Report, E>,
     mut record: impl FnMut(u32, &Judged) -> Result<(), E>,
 ) -> Result<(), E> {
-    let measurements = measure(manifest)?;
-    let judge = |names| claims::judge_at(&manifest.with_tests(names), Size::Paper, &measurements);
+    let first = measure(manifest)?;
+    let judge = |names| first.findings(&manifest.with_tests(names), kind, Size::Paper);
     let mut judged = Judged {
         guards: judge(&problem.guards),
         tests: judge(&problem.tests),
-        measurements,
+        measurements: first.measurements,
         manifest: manifest.clone(),
     };
     record(1, &judged)?;
@@ -47,18 +51,19 @@ pub fn take_looks<E>(
             break;
         }
         let manifest = at_look(manifest, look);
-        let fresh = measure(&manifest.with_tests(&undecided))?;
+        let mut report = measure(&manifest.with_tests(&undecided))?;
         let is_decided = |claim: &str, test: &str| !undecided.iter().any(|it| it.is(claim, test));
         let measurements = &mut judged.measurements;
         measurements.retain(|row| is_decided(&row.claim, &row.test));
-        measurements.extend(fresh);
+        measurements.append(&mut report.measurements);
+        report.measurements.clone_from(measurements);
 
         // The decided tests are judged too, because the level of a refutation depends on all parts of a claim.
         for (findings, names) in [
             (&mut judged.guards, &problem.guards),
             (&mut judged.tests, &problem.tests),
         ] {
-            let later = claims::judge_at(&manifest.with_tests(names), Size::Paper, measurements);
+            let later = report.findings(&manifest.with_tests(names), kind, Size::Paper);
             for (finding, later) in findings.iter_mut().zip(later) {
                 *finding = keep_decisions(finding, later, is_decided);
             }
@@ -76,6 +81,11 @@ fn keep_decisions(
 ) -> Finding {
     if later.verdict == Verdict::Untested {
         return later;
+    }
+    // This look has no tables of tuning for a claim that it did not run, and so would lose its doubts.
+    let mut parts = earlier.parts.iter();
+    if parts.all(|part| is_decided(&earlier.claim, &part.test)) {
+        return earlier.clone();
     }
     for (part, before) in later.parts.iter_mut().zip(&earlier.parts) {
         if is_decided(&earlier.claim, &before.test) {

@@ -243,6 +243,26 @@ impl Line<'_> {
     }
 }
 
+/// Returns how far a cost could fall beyond one edge of a grid; 0 unless the edge is the best value. The `positions` are
+/// the ascending logarithms of the grid's values, and each has one cost.
+pub fn fall_beyond_edge(positions: &[f64], costs: &[f64], upwards: bool) -> f64 {
+    let costs = costs.iter().map(|cost| Some(Summary::of_one(*cost)));
+    let line = Line {
+        positions,
+        costs: costs.collect(),
+    };
+    let edge = if upwards {
+        positions.len().saturating_sub(1)
+    } else {
+        0
+    };
+    if positions.len() > 1 && line.falls_to_edge(edge, upwards) {
+        line.gain(edge, upwards)
+    } else {
+        0.0
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -27,6 +27,7 @@ pub(crate) fn results<'a>(made: &'a Made, size: Size, claims: &[JudgedClaim]) ->
         claims: claims.to_vec(),
         ..Results::judge(
             &made.manifest,
+            &PaperReport,
             size,
             made.report.clone(),
             &Context::default(),
@@ -83,7 +84,13 @@ fn the_templates_of_new_enter_no_count() {
     let limits = |manifests: &[&Manifest], size: Size| {
         let sizes = [Size::Paper, size];
         let entries = manifests.iter().zip(sizes).map(|(manifest, size)| {
-            let results = Results::judge(manifest, size, Report::default(), &Context::default());
+            let results = Results::judge(
+                manifest,
+                &PaperReport,
+                size,
+                Report::default(),
+                &Context::default(),
+            );
             IndexEntry {
                 manifest,
                 results: [(size, results)].into(),

@@ -3,9 +3,11 @@
 use std::fs;
 use std::sync::Arc;
 
+use harness_core::Axes;
 use harness_core::claims::{Measured, Measurement, Verdict};
 use harness_report::{
-    IndexEntry, Origin, Overview, PaperList, PaperReport, Stability, StabilityEntry, stability_page,
+    IndexEntry, Origin, Overview, PaperList, PaperReport, Report, Stability, StabilityEntry,
+    Summary, TableRow, TableRows, stability_page,
 };
 use harness_testkit::tempfile::tempdir;
 
@@ -14,7 +16,7 @@ use crate::synthetic::{SIZE, made};
 
 /// The committed measurements of the claim itself, and the same with all numbers of one claim
 /// replaced.
-fn under(claim: &str, value: f64) -> Vec<Measurement> {
+fn under(claim: &str, value: f64) -> Report {
     let own = made().report.measurements.into_iter();
     let own = own.filter(Measurement::is_claim);
     own.map(|row| Measurement {
@@ -25,7 +27,8 @@ fn under(claim: &str, value: f64) -> Vec<Measurement> {
         },
         ..row
     })
-    .collect()
+    .collect::<Vec<_>>()
+    .into()
 }
 
 #[test]
@@ -40,7 +43,9 @@ fn flips_are_counted_against_the_committed_verdict() {
         cells: "digest".into(),
         seeds,
     };
-    let flips = stability.judge(&made.manifest, SIZE).flips(&made.findings);
+    let flips = stability
+        .judge(&made.manifest, &PaperReport, SIZE)
+        .flips(&made.findings);
     let own = flips.iter().find(|flips| flips.claim == *claim);
     let own = own.expect("it is tested");
     assert_eq!((own.seeds.flips, own.seeds.seeds), (2, 40));
@@ -51,7 +56,9 @@ fn flips_are_counted_against_the_committed_verdict() {
     assert!(others.clone().count() > 0 && others.clone().all(|flips| flips.seeds.flips == 0));
 
     stability.seeds.push(under(claim, f64::NEG_INFINITY));
-    let flips = stability.judge(&made.manifest, SIZE).flips(&made.findings);
+    let flips = stability
+        .judge(&made.manifest, &PaperReport, SIZE)
+        .flips(&made.findings);
     assert!(
         flips.iter().any(|flips| flips.seeds.is_fragile()),
         "3 of 41"
@@ -61,7 +68,7 @@ fn flips_are_counted_against_the_committed_verdict() {
         flips,
         is_out_of_date: true,
     };
-    let judged = Arc::new(stability.judge(&made.manifest, SIZE));
+    let judged = Arc::new(stability.judge(&made.manifest, &PaperReport, SIZE));
     let seeds = [(made.manifest.paper.slug.clone(), judged)].into();
     let page = stability_page(SIZE, &[entry], &seeds).expect("the template fits");
     assert!(
@@ -80,7 +87,7 @@ fn pages_count_the_verdicts_and_tables_repeat_those_that_depart() {
         cells: "digest".into(),
         seeds,
     };
-    let seeds = Arc::new(stability.judge(&made.manifest, SIZE));
+    let seeds = Arc::new(stability.judge(&made.manifest, &PaperReport, SIZE));
     let results = results(&made, SIZE, &made.findings);
     let origin = Origin::committed("descent", SIZE);
     let files = results
@@ -113,12 +120,14 @@ fn a_claim_with_another_test_than_the_table_has_no_line() {
     let made = made();
     let claim = &made.findings[0].claim;
     let mut rows = under("", 0.0);
-    rows.retain(|row| row.claim != *claim);
+    rows.measurements.retain(|row| row.claim != *claim);
     let stability = Stability {
         cells: "digest".into(),
         seeds: vec![rows; 20],
     };
-    let flips = stability.judge(&made.manifest, SIZE).flips(&made.findings);
+    let flips = stability
+        .judge(&made.manifest, &PaperReport, SIZE)
+        .flips(&made.findings);
     assert!(flips.iter().all(|flips| flips.claim != *claim));
     assert!(!flips.is_empty());
 }
@@ -126,13 +135,23 @@ fn a_claim_with_another_test_than_the_table_has_no_line() {
 #[test]
 fn the_table_round_trips_and_a_corrupt_one_is_refused() {
     let mut first = under("", 0.0);
-    first[0].value = Measured::Worst("under another seed".into());
-    first[1].value = Measured::Absent("under another seed".into());
-    for row in &mut first {
+    first.measurements[0].value = Measured::Worst("under another seed".into());
+    first.measurements[1].value = Measured::Absent("under another seed".into());
+    for row in &mut first.measurements {
         if matches!(row.value, Measured::Worst(_)) {
             row.value = Measured::Worst("under another seed".into());
         }
     }
+    let rows = [(0.1, 1e-300), (1.0, f64::INFINITY)].map(|(rate, loss)| TableRow {
+        axes: Axes::new().with("method", "a, b").with("rate", rate),
+        metric: "pilots:loss".into(),
+        y: Summary::of_one(loss),
+    });
+    let table = TableRows {
+        axes: vec!["method".into(), "rate".into()],
+        rows: rows.into(),
+    };
+    first.tables.insert("runs.candidates".into(), table);
     let stability = Stability {
         cells: "digest".into(),
         seeds: vec![first.clone(), first],

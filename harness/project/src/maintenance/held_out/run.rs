@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use std::path::Path;
 
 use anyhow::{Result, bail};
-use harness_core::claims::{self, Verdict};
+use harness_core::claims::Verdict;
 use harness_core::manifest::{self, HeldOutDigests, HeldOutRun, Manifest, join_files};
 use harness_core::shell::quoted;
 use harness_report::held_out::{
@@ -16,6 +16,7 @@ use harness_scheduler::{Datasets, Work};
 use super::{Pending, Prepared, SIZE, data, publish};
 use crate::maintenance::stability::execution::run_cells;
 use crate::maintenance::stability::{STORE, missing_result};
+use crate::optional::{measure_claims, report_kind};
 use crate::records::evidence::digest::cells;
 use crate::records::evidence::held_out::{
     data_digest, definition_digest, measurements_digest, table_path,
@@ -52,7 +53,7 @@ pub(super) fn run(
         if let Some(problem) = runs.runs().iter().find_map(missing_result) {
             bail!(problem);
         }
-        Ok(claims::measure(manifest, paper.paper.checks, SIZE, &runs))
+        Ok(measure_claims(&paper.paper, manifest, SIZE, &runs))
     };
     let record = |look: u32, judged: &Judged| {
         require_judged(judged)?;
@@ -70,10 +71,11 @@ pub(super) fn run(
         anyhow::Ok(())
     };
 
+    let kind = report_kind(&paper.manifest);
     if let Some(unfinished) = pending.entry.unfinished() {
         // The recorded looks are taken again, usually from the cache. They show that this code continues the same run.
         let mut has_changed = false;
-        let resumed = take_looks(&pending.manifest, problem, measure, |look, judged| {
+        let resumed = take_looks(&pending.manifest, kind, problem, measure, |look, judged| {
             match unfinished.looks.get(look as usize - 1) {
                 None => record(look, judged),
                 Some(recorded) if *recorded == judged.digest() => Ok(()),
@@ -92,7 +94,7 @@ pub(super) fn run(
             return resumed;
         }
     }
-    take_looks(&pending.manifest, problem, measure, record)
+    take_looks(&pending.manifest, kind, problem, measure, record)
 }
 
 /// Returns the files outside `sources` that a worker's latest cells have read. Cells that were cached before this problem

@@ -10,13 +10,13 @@ use std::time::Duration;
 use anyhow::{Result, bail};
 
 use harness_core::{Outcome, Run, RunTable, Size};
-use harness_report::{Context, Report, Results};
+use harness_report::{Context, Report};
 use harness_scheduler::{Engine, Plan};
 
 use self::committed::CommittedReport;
 use self::reuse::{ReusePlan, SIZE};
 use crate::error::usage_error;
-use crate::optional::measure;
+use crate::optional::{judge, measure};
 use crate::publish::committed::context_of;
 use crate::publish::digests;
 use crate::publish::overview::overview;
@@ -253,7 +253,7 @@ impl Update {
             &report.measurements,
         );
         let context = context_of(project, manifest, &evidence, SIZE, &report.measurements)?;
-        let mut results = Results::judge(manifest, SIZE, report, &context);
+        let mut results = judge(manifest, SIZE, report, &context);
         let files = committed_files(project, &mut results, &folder)?;
         digests::write(&results.report, &files, &folder)?;
         project.renew_evidence(slug);

@@ -5,18 +5,19 @@
 //! a [digest of them](table_digest), and a table with another digest confirms nothing. A digest of the whole manifest
 //! would demand a new run after every rewording.
 //!
-//! The table stores measurements, which are judged again whenever the paper is loaded, and each [`failure`].
+//! The table stores measurements and tuning results, which are judged again whenever the paper is loaded, and each [`failure`].
 //! `maintenance/confirm.rs` writes it, and `docs/methodology.md` explains how it enters the answer.
 
 use std::path::{Path, PathBuf};
 
 use anyhow::Result;
-use harness_core::claims::{self, Confirmation, Measured, Measurement, RowKind, Verdict};
+use harness_core::claims::{Confirmation, Measured, Measurement, RowKind, Verdict};
 use harness_core::encoding::Encode as _;
 use harness_core::manifest::Manifest;
 use harness_core::{Axes, Size};
 use harness_report::Stability;
 
+use crate::optional::findings;
 use crate::publish::committed::measurements;
 use crate::records::evidence::digest::{digest, without_controls};
 use crate::workspace::{LoadedPaper, Project};
@@ -138,11 +139,13 @@ pub(super) fn read(
 ) -> Option<Confirmation> {
     let table = Stability::read(&table_path(root, &manifest.paper.slug)).ok()??;
     let is_current = is_current(&table, manifest, first);
-    let rows = table.seeds.into_iter().next()?.into_iter();
+    let mut report = table.seeds.into_iter().next()?;
+    let rows = report.measurements.into_iter();
     let (failures, measurements): (Vec<_>, Vec<_>) = rows.partition(|row| row.test.is_empty());
+    report.measurements = measurements;
 
     let mut confirmation = Confirmation::default();
-    let findings = claims::judge_at(manifest, Size::Paper, &measurements);
+    let findings = findings(manifest, Size::Paper, &report);
     for finding in &findings {
         if is_current || finding.verdict == Verdict::NotReproduced {
             confirmation

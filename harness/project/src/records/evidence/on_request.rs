@@ -3,11 +3,13 @@
 use std::path::{Path, PathBuf};
 
 use harness_core::Size;
-use harness_core::claims::{self, RecordedClaim, Verdict};
+use harness_core::claims::{RecordedClaim, Verdict};
 use harness_core::manifest::Manifest;
 use harness_report::{Report, measured_and_criterion};
 
-/// Returns the folder that holds these results, as a `claims.csv`.
+use crate::optional::{findings, report_kind};
+
+/// Returns the folder that holds these results, as a `claims.csv` and the tables of tuning.
 pub(crate) fn folder(root: &Path, slug: &str) -> PathBuf {
     root.join("reports/on-request").join(slug)
 }
@@ -17,19 +19,20 @@ pub(super) fn read(root: &Path, own: &Manifest, whole: &Manifest) -> Vec<Recorde
     if own.left_out.is_empty() {
         return Vec::new();
     }
-    let Ok(measurements) = Report::read_measurements(&folder(root, &whole.paper.slug)) else {
+    let Ok(report) =
+        Report::read_for_verdicts(&folder(root, &whole.paper.slug), report_kind(whole))
+    else {
         return Vec::new();
     };
 
     let mut recorded = Vec::new();
-    for (claim, finding) in
-        whole
-            .claims
-            .iter()
-            .zip(claims::judge_at(whole, Size::Paper, &measurements))
+    for (claim, finding) in whole
+        .claims
+        .iter()
+        .zip(findings(whole, Size::Paper, &report))
     {
         let is_tested = finding.verdict != Verdict::Untested
-            && measurements.iter().any(|row| row.claim == claim.id);
+            && report.measurements.iter().any(|row| row.claim == claim.id);
         if is_tested && own.claim(&claim.id).is_none() && claim.superseded_by.is_none() {
             recorded.push(RecordedClaim {
                 id: claim.id.clone(),

@@ -10,7 +10,8 @@ use harness_core::manifest::Manifest;
 use harness_report::{Stability, StabilityEntry, write_atomically};
 
 use super::digest::{digest, is_current, without_controls};
-use crate::publish::committed::{judged_seeds, measurements, stability_table};
+use crate::optional::findings;
+use crate::publish::committed::{judged_seeds, measurements, stability_table, verdict_data};
 use crate::workspace::{LoadedPaper, Project};
 
 /// Returns a paper's stability results; `None` if it has none or no report.
@@ -20,18 +21,18 @@ pub(crate) fn stability_entry<'a>(
     size: Size,
 ) -> Result<Option<StabilityEntry<'a>>> {
     let manifest = &paper.manifest;
-    let measurements = measurements(project, size, paper.slug())?;
     let Some(other_seeds) = judged_seeds(project, manifest, size)? else {
         return Ok(None);
     };
-    if measurements.is_empty() {
+    let committed = verdict_data(project, manifest, size)?;
+    if committed.measurements.is_empty() {
         return Ok(None);
     }
 
     Ok(Some(StabilityEntry {
         manifest,
-        flips: other_seeds.flips(&claims::judge_at(manifest, size, &measurements)),
-        is_out_of_date: !is_current(&other_seeds.cells, manifest, size, &measurements),
+        flips: other_seeds.flips(&findings(manifest, size, &committed)),
+        is_out_of_date: !is_current(&other_seeds.cells, manifest, size, &committed.measurements),
     }))
 }
 
@@ -87,8 +88,8 @@ pub(crate) fn narrow(
     }
 
     table.cells = digest(&without_controls(&paper.manifest), size, kept);
-    for rows in &mut table.seeds {
-        rows.retain(|row| {
+    for seed in &mut table.seeds {
+        seed.measurements.retain(|row| {
             paper
                 .manifest
                 .claims

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 
 use anyhow::Result;
-use harness_core::claims::{self, Finding};
+use harness_core::claims::Finding;
 use harness_core::manifest::Study;
 use harness_core::{Cell, Run, RunTable, Size};
 use harness_report::{CellRow, Context, Provenance, Report, code, read_runs};
@@ -19,10 +19,10 @@ use super::definition::Definition;
 use super::files::ProgramFiles;
 use super::local::LocalRecord;
 use super::record::{FileDigests, Record, RecordFile};
-use crate::optional::measure;
 use crate::optional::study::script::{
     changed_packages, has_only_other_variables, is_variable, short_fingerprint, tracked_inputs,
 };
+use crate::optional::{findings, measure};
 use crate::publish::committed::{committed_folder, reported_work};
 use crate::publish::inputs::{Inputs, tables_folder};
 use crate::publish::same_results::{keep_shared_measurements, keep_shared_summaries};
@@ -157,7 +157,7 @@ impl OwnReport<'_> {
     fn other_results(self, mut fresh: Report) -> Option<Change> {
         let change = other_numbers(&fresh, self.report)?;
         let estimates = |report: &Report| -> Vec<String> {
-            let findings = claims::judge_at(&self.paper.manifest, self.size, &report.measurements);
+            let findings = findings(&self.paper.manifest, self.size, report);
             // As text, NaN equals itself.
             let text = |it: &Finding| format!("{:?} {:?}", it.verdict, it.parts);
             findings.iter().map(text).collect()

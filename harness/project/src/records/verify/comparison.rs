@@ -14,7 +14,7 @@ use harness_formats::outcomes;
 use harness_report::{Context, Files, Report, Results};
 use harness_scheduler::Execution;
 
-use crate::optional::measure;
+use crate::optional::{judge, measure};
 use crate::publish::committed::{committed_folder, context, is_embedded, with_line_feeds};
 use crate::publish::digests::{self, stored_files};
 use crate::publish::full_size::with_full_size;
@@ -174,7 +174,7 @@ impl DifferenceLog {
             return None;
         }
 
-        let committed = Results::judge(manifest, size, committed.clone(), context);
+        let committed = judge(manifest, size, committed.clone(), context);
         let [before, now] =
             [(&committed, before), (&fresh, now)].map(|(results, report)| Results {
                 report,
@@ -237,7 +237,7 @@ impl DifferenceLog {
         let mut results = measure(&paper.paper, manifest, size, table, &context);
         if is_redacted(&mut reported) {
             redact(project, manifest, &committed, &mut results.report);
-            results = Results::judge(manifest, size, results.report, &context);
+            results = judge(manifest, size, results.report, &context);
         }
         let Some(mut results) = self.numbers(&reported, manifest, results, &context) else {
             return Ok(());

@@ -14,6 +14,7 @@ use harness_scheduler::{Engine, EngineError, Plan, PlanError, Work, par_map};
 
 use crate::error::{UsageError, usage_error};
 use crate::optional::own_data::{self, DataArgument};
+use crate::optional::{findings, measure_claims};
 use crate::run::request::RunRequest;
 use crate::run::request::axes::{accepts_files, limits_beside_file, suggest_remedies};
 use crate::run::request::claim::RequestedClaim;
@@ -65,11 +66,8 @@ impl Selected {
     /// reads. Returns whether it did. In either case, [`Self::cells`] is filled again.
     pub(crate) fn next_look(&mut self, request: &RunRequest, runs: &RunTable) -> bool {
         let manifest = &self.manifest;
-        let findings = claims::judge_at(
-            manifest,
-            request.size,
-            &claims::measure(manifest, self.paper.checks, request.size, runs),
-        );
+        let report = measure_claims(&self.paper, manifest, request.size, runs);
+        let findings = findings(manifest, request.size, &report);
         let has_next = claims::next_look(&mut self.manifest, &findings);
         self.cells = cells(&self.manifest, request);
         has_next

@@ -39,6 +39,7 @@ mod table;
 mod tally;
 mod templates;
 mod tuning;
+mod verdicts;
 mod warnings;
 
 pub use citation::citation;
@@ -83,4 +84,4 @@ pub use suspect::{SuspectRuns, find_suspects};
 pub use sweep::{Sweep, SweepTable, TunedAxes};
 pub use table::describe_metrics;
 pub use tally::{SeedsByPaper, Tally};
-pub use tuning::{tuned_values, tuning_warnings};
+pub use tuning::{fall_beyond_edge, tuned_values, tuning_warnings};

@@ -161,14 +161,14 @@ impl<'a> RunComparison<'a> {
             .iter()
             .find(|(paper, changes)| !changes.is_empty() || !paper.changed_verdicts().is_empty());
         match first_changed {
-            None => output::wrapped(&self.describe_agreement()),
+            None => output::wrapped(&self.describe_agreement(project)),
             Some((paper, changes)) => {
                 highlight(&self.describe_changes(&self.compare_command(project, paper, changes)))
             }
         }
     }
 
-    fn describe_agreement(&self) -> String {
+    fn describe_agreement(&self, project: &Project) -> String {
         let baseline = &self.baseline;
         let compared = self.total(|changes| changes.compared);
         let cells = count(compared, "cell");
@@ -184,7 +184,7 @@ impl<'a> RunComparison<'a> {
             format!(
                 "Equivalent results: {cells} agree with {baseline} within the tolerance of native arithmetic."
             )
-        } else if cached > 0 && self.has_script() {
+        } else if cached > 0 && (self.has_script() || project.has_unchecked_results()) {
             format!("No change from {baseline}, with {cached} of {cells} read from the cache.")
         } else {
             format!("Identical results: 0 of {cells} differ from {baseline}.")

@@ -86,8 +86,8 @@ impl Engine {
     /// Returns the warnings for the user.
     ///
     /// # Errors
-    /// Fails like [`Self::plan`], if the store cannot record that results are stale, or if a script's packages have
-    /// changed and its runs cannot be checked.
+    /// Fails like [`Self::plan`], if the store cannot record that results are stale, or if a program's packages have
+    /// changed and its results cannot be checked.
     pub fn recheck_workers<'a>(
         &mut self,
         work: impl IntoIterator<Item = Work<'a>>,
@@ -225,9 +225,10 @@ impl Engine {
             .filter(|program| !plan.of_paper(program.slug()).is_empty())
             .collect();
         for program in &programs {
-            if let Some(text) = program.changed_files(&self.store) {
+            if let Some(text) = program.changed_files(self.store.directory()) {
                 options.progress.warning(&text);
             }
+            program.begin_tracking(plan, self.store.directory(), self.datasets.directory())?;
         }
 
         let execution = if self.uses_temporary_store {
@@ -239,7 +240,7 @@ impl Engine {
         for program in programs {
             // Worker processes must not outlive the cells that they were started for.
             program.end_idle_processes();
-            for text in program.noticed_files(&self.store) {
+            for text in program.end_tracking() {
                 options.progress.warning(&text);
             }
         }

@@ -10,6 +10,7 @@ use harness_core::manifest::{ExperimentSpec, Imported, Study};
 use harness_core::running::CellContext;
 use harness_core::seeds::Streams;
 use harness_core::{Axes, Cell, Outcome, Run};
+pub use kit_tracker::matches_pattern;
 
 pub use crate::clock::now;
 use crate::failure::RunError;
@@ -19,7 +20,7 @@ use crate::progress::{Progress, Quiet};
 pub use crate::worker::process::output_of;
 use crate::worker::protocol::seed_from;
 pub use crate::worker::recheck::{Recheck, budget, is_neutral};
-pub use crate::worker::sources::{Sources, matches_pattern, names};
+pub use crate::worker::sources::Sources;
 
 /// A source of results that replaces a worker's processes.
 pub trait Source: Debug + Send + Sync + RefUnwindSafe + UnwindSafe {

@@ -15,14 +15,16 @@ use std::os::unix::fs::symlink;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
+pub(super) use kit_tracker::LEVELS;
+pub(super) use kit_tracker::fingerprint::{content, stamp, variable, variable_name};
 use rustix::fs::{AtFlags, CWD, Timespec, Timestamps, utimensat};
 
 pub(super) use self::deferred::{Provided, Provision};
 pub(super) use self::fingerprint::{
-    ABSENT, Inputs, LEFT, NAMES, Stamps, content, fingerprint, is_current, is_lookup, modified,
-    stamp, stamp_time, stamps, variable, variable_name,
+    ABSENT, Inputs, LEFT, NAMES, Stamps, fingerprint, is_current, is_lookup, modified, stamp_time,
+    stamps,
 };
-pub(super) use self::listing::{LEVELS, Listing};
+pub(super) use self::listing::Listing;
 use crate::run_folder::glob;
 
 /// The extensions of source files.

@@ -40,6 +40,9 @@ fn run(folder: &Folder, noise: &str, options: &[&str]) -> (Option<u64>, String) 
 }
 
 const STALE: &str = "no longer gives its cached result";
+const CHANGED: &str = "have since changed";
+/// A value that no check can confirm.
+const CLOCK: &str = "time.time()";
 const VARIABLE: &str = "float(os.environ['NOISE'])";
 
 #[test]
@@ -57,7 +60,12 @@ fn a_changed_variable_file_or_package_reruns_the_cells() {
             fs::write(packages.join("library.py"), format!("NOISE = {noise}")).expect("written");
             let (ran, errors) = run(&folder, noise, &[]);
             assert_eq!(ran, Some(12), "{expression}: {errors}");
-            assert_eq!(errors.contains(STALE), !reports.is_empty(), "{errors}");
+            let reason = if expression == VARIABLE {
+                STALE
+            } else {
+                CHANGED
+            };
+            assert_eq!(errors.contains(reason), !reports.is_empty(), "{errors}");
             assert_eq!(run(&folder, noise, &[]), (Some(0), String::new()));
             let cells = folder.path().join("reports/quick/halving/cells.csv");
             reports.push(fs::read(cells).expect("a report"));
@@ -101,9 +109,10 @@ fn stale_results_stay_available_until_they_are_cleaned() {
 #[ignore = "needs Python"]
 fn results_that_cannot_be_checked_are_kept_with_a_warning() {
     for (expression, reason) in [
-        ("time.time()", "gives a different result in every run"),
+        (CLOCK, "gives a different result in every run"),
         (
-            VARIABLE,
+            // A copy of all variables does not show which of them matter.
+            "float(dict(os.environ)['NOISE'])",
             "no longer runs: the worker reported an error: ValueError",
         ),
     ] {
@@ -113,6 +122,90 @@ fn results_that_cannot_be_checked_are_kept_with_a_warning() {
         assert_eq!(ran, Some(0), "{errors}");
         assert_eq!(errors.matches(reason).count(), 1, "{errors}");
     }
+}
+
+#[test]
+#[ignore = "needs Linux and Python"]
+fn a_worker_that_cannot_be_checked_runs_again_after_a_change_outside_its_folder() {
+    let compiled = "(c := __import__('ctypes').CDLL(None)).close(c.open(b'../packages/table', 0))";
+    for (expression, name) in [
+        ("__import__('helper').SHIFT", "helper.py"),
+        (compiled, "table"),
+        ("len(os.listdir('../packages'))", "added"),
+        ("os.path.exists('../packages/switch')", "switch"),
+    ] {
+        let folder = paper(&format!("{CLOCK} + {expression}"));
+        fs::create_dir(folder.path().with_file_name("packages")).expect("a new folder");
+        folder.write("../packages/helper.py", "SHIFT = 1");
+        folder.write("../packages/table", "1");
+        run(&folder, "", &[]);
+        folder.write("notes.txt", "");
+        let mut again = folder.command(&["run"]);
+        let again = again
+            .env("PYTHONPATH", folder.path().with_file_name("packages"))
+            .output();
+        let printed = String::from_utf8(again.expect("the binary starts").stdout).expect("text");
+        assert!(printed.contains("No change from"), "{printed}");
+
+        folder.write(&format!("../packages/{name}"), "SHIFT = 10");
+        let (code, _, errors) = folder.run(&["check"]);
+        assert!(
+            code == Some(1) && errors.contains("../packages/"),
+            "{errors}"
+        );
+        let (ran, errors) = run(&folder, "", &[]);
+        assert!(ran == Some(12) && errors.contains(CHANGED), "{errors}");
+        assert_eq!(run(&folder, "", &[]).0, Some(0), "{name}");
+    }
+}
+
+#[test]
+#[ignore = "needs Python"]
+fn a_changed_variable_that_cannot_be_checked_stops_the_run() {
+    let folder = paper(&format!("{CLOCK} + {VARIABLE}"));
+    let status = |noise| {
+        let output = folder.command(&["run"]).env("NOISE", noise).output();
+        let output = output.expect("the binary starts");
+        let is_named = String::from_utf8_lossy(&output.stderr).contains("`$NOISE` changed");
+        (output.status.code(), is_named)
+    };
+    run(&folder, "1", &[]);
+    assert_eq!(status("2"), (Some(2), true));
+    run(&folder, "2", &["--allow-mixed"]);
+    assert_eq!(status("2"), (Some(0), false));
+    assert_eq!(status("3"), (Some(2), true));
+    folder.succeed(&["clean", "halving"]);
+    assert_eq!(run(&folder, "3", &[]).0, Some(12));
+    assert_eq!(status("3"), (Some(0), false));
+}
+
+#[test]
+#[ignore = "needs Python"]
+fn a_workers_own_files_are_no_inputs() {
+    let folder = paper(
+        "(os.path.exists('../memo') or open('../memo', 'w').close(), len(open('../memo').read()), \
+         open('../log', 'a').write('begun'), os.listdir('.'))[1]",
+    );
+    run(&folder, "", &[]);
+    assert_eq!(run(&folder, "", &[]), (Some(0), String::new()));
+}
+
+#[test]
+#[ignore = "needs Python"]
+fn a_killed_run_keeps_the_inputs_of_its_finished_cells() {
+    let kill =
+        "start == 2 and os.path.exists('../fuse') and (time.sleep(1), os.kill(os.getppid(), 9))";
+    let folder = paper(&format!(
+        "{CLOCK} + len(open('../table').read()) + ({kill})"
+    ));
+    folder.write("../table", "1");
+    folder.write("../fuse", "");
+    assert_eq!(folder.run(&["run", "--jobs", "1"]).0, None);
+
+    folder.write("../table", "22");
+    fs::remove_file(folder.path().with_file_name("fuse")).expect("a file");
+    let (ran, errors) = run(&folder, "", &[]);
+    assert!(ran == Some(12) && errors.contains("`../table`"), "{errors}");
 }
 
 #[test]

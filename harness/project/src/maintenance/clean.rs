@@ -126,6 +126,7 @@ fn is_idle(cleaned: &Cleaned, store: &Path) -> bool {
 /// Removes the runs of scripts and of race entries, from which the chosen papers' results would be read again.
 fn remove_saved_runs(store: &Path, is_chosen: impl Fn(&str) -> bool) -> Result<()> {
     journal::remove(store, &is_chosen);
+    harness_scheduler::remove_ledgers(store, &is_chosen);
     remove_outputs(store, is_chosen).context("cannot remove the output of scripts")
 }
 

@@ -4,18 +4,17 @@
 //! harmless, because the older results that it uncovers are checked like any others.
 
 use std::fs;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use crate::error::StoreError;
 use crate::key::{PaperFacts, short_digest};
-use crate::store::Store;
 
-fn path(store: &Store, slug: &str) -> PathBuf {
-    store.directory().join("generations").join(slug)
+fn path(store: &Path, slug: &str) -> PathBuf {
+    store.join("generations").join(slug)
 }
 
 /// Returns a worker's facts with the store's token, if it has one.
-pub(crate) fn apply(store: &Store, mut facts: PaperFacts) -> PaperFacts {
+pub(crate) fn apply(store: &Path, mut facts: PaperFacts) -> PaperFacts {
     if let Ok(token) = fs::read_to_string(path(store, facts.slug)) {
         facts.packages = format!("{}\ngeneration {token}", facts.packages).leak();
     }
@@ -23,7 +22,7 @@ pub(crate) fn apply(store: &Store, mut facts: PaperFacts) -> PaperFacts {
 }
 
 /// Replaces a paper's token. It derives from the digest of the changed result, so concurrent runs agree on it.
-pub(crate) fn advance(store: &Store, slug: &str, result: &str) -> Result<(), StoreError> {
+pub(crate) fn advance(store: &Path, slug: &str, result: &str) -> Result<(), StoreError> {
     let path = path(store, slug);
     let previous = fs::read_to_string(&path).unwrap_or_default();
     let token = format!("{:016x}\n", short_digest([previous.as_str(), result]));

@@ -5,18 +5,17 @@
 //! next cell starts a new one.
 
 mod generation;
+pub(crate) mod inputs;
 pub(crate) mod process;
 pub(crate) mod protocol;
 pub(crate) mod recheck;
 pub(crate) mod sources;
-mod unlisted;
-#[cfg_attr(not(target_os = "linux"), path = "no_watch.rs")]
-mod watch;
+mod tracking;
 
-use std::collections::BTreeSet;
 use std::fmt;
 use std::panic::{RefUnwindSafe, UnwindSafe};
 use std::path::{Path, PathBuf};
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
@@ -28,10 +27,8 @@ use harness_core::{Cell, CellError, Outcome};
 
 use self::process::{Process, RequestError};
 use self::protocol::{Reply, Request};
-use self::recheck::{Recheck, recheck};
 use self::sources::Sources;
-use self::unlisted::Unlisted;
-use self::watch::Watch;
+use self::tracking::Tracker;
 use crate::datasets::Datasets;
 use crate::error::{EngineError, PlanError};
 use crate::failure::{ProgramFailure, RunError};
@@ -80,7 +77,9 @@ pub struct Program {
     datasets: Mutex<Vec<&'static str>>,
     /// Processes that wait for a cell.
     idle: Mutex<Vec<Process>>,
-    unlisted: Unlisted,
+    tracker: Tracker,
+    /// Whether the latest check has left cached results unconfirmed.
+    is_unchecked: AtomicBool,
     /// The script or table that replaces the processes.
     study: Option<Box<dyn Source>>,
 }
@@ -134,7 +133,8 @@ impl Program {
             sources,
             datasets: Mutex::default(),
             idle: Mutex::default(),
-            unlisted: Unlisted::default(),
+            tracker: Tracker::default(),
+            is_unchecked: AtomicBool::new(false),
             study,
         }
     }
@@ -165,28 +165,14 @@ impl Program {
         self.study.as_deref()
     }
 
-    /// Returns the files outside `sources` that the cells in the folder `store` have read.
-    pub fn unlisted_names(&self, store: &Path) -> Vec<String> {
-        match &self.sources {
-            Ok((sources, _)) => unlisted::names(store, self.slug, sources),
-            Err(_) => Vec::new(),
-        }
-    }
-
-    /// Returns the files outside `sources` that the cells of the latest run have read, unless they were cached.
-    pub fn recent_unlisted_names(&self) -> BTreeSet<String> {
-        self.unlisted.recent_names()
-    }
-
-    /// Names the files outside `sources` that the cells in the folder `store` read, if they have changed since.
-    pub(crate) fn changed_unlisted(&self, store: &Path) -> Option<String> {
-        let (sources, _) = self.sources.as_ref().ok()?;
-        unlisted::changed_names(store, self.slug, &self.folder, sources)
+    /// Returns whether a worker's cached results are in use although the latest check could not repeat them.
+    pub fn is_unchecked(&self) -> bool {
+        self.is_unchecked.load(Ordering::Relaxed)
     }
 
     /// Returns the digests under which this store holds the paper's current results.
     pub(crate) fn facts_in(&self, store: &Store) -> Option<PaperFacts> {
-        Some(generation::apply(store, *self.facts().ok()?))
+        Some(generation::apply(store.directory(), *self.facts().ok()?))
     }
 
     /// Changes [`Self::facts_in`] if the inputs of the plan's cached cells have changed, or if a repeated sample of them
@@ -199,35 +185,31 @@ impl Program {
         repeats_sample: bool,
     ) -> Result<Vec<String>, EngineError> {
         let jobs = plan.of_paper(self.slug);
-        let sources = match &self.sources {
-            Ok((sources, _)) if !jobs.is_empty() => sources,
-            _ => return Ok(Vec::new()),
-        };
+        if self.sources.is_err() || jobs.is_empty() {
+            return Ok(Vec::new());
+        }
 
-        let mut result = Recheck::default();
-        if let Some(study) = &self.study {
+        let result = if let Some(study) = &self.study {
             let candidates = if repeats_sample { jobs } else { &[] };
             let tasks: Vec<_> = candidates
                 .iter()
                 .map(|job| plan.point(job).task(&job.cell))
                 .collect();
-            result = study.recheck(store.directory(), &tasks, jobs.iter().any(Job::is_hit));
+            study.recheck(store.directory(), &tasks, jobs.iter().any(Job::is_hit))
         } else if repeats_sample {
+            recheck::recheck(self, plan, store, datasets)
+        } else {
             // Unlike a study, a worker cannot restore its results when an edit is undone, so only a run discards them.
-            result.changed = unlisted::changed(store, self.slug, &self.folder, sources);
-            if result.changed.is_none() {
-                result = recheck(self, plan, store, datasets);
-            }
-        }
+            return Ok(Vec::new());
+        };
 
-        // The run's own first cells must load the worker's code, so that their reads are seen.
+        // The processes of the check were not observed.
         self.end_idle_processes();
-        self.unlisted.reset();
+        self.tracker.reset();
 
         if let Some(digest) = &result.changed {
-            generation::advance(store, self.slug, digest)?;
-            let warning = unlisted::take_changed(store, self.slug, &self.folder, sources);
-            result.warnings.extend(warning);
+            generation::advance(store.directory(), self.slug, digest)?;
+            self.remove_former_record(store.directory());
         }
         match result.unchecked {
             Some(reason) => Err(EngineError::Unchecked {
@@ -308,13 +290,8 @@ impl Program {
         }
 
         let line = Request::new(cell, point, datasets, context)?.line()?;
-        let watch = self.watch_files(cell, point, datasets);
         let answer = self.request(&line, &cell.id().short(), context);
-        if let Some(watch) = watch
-            && let Ok((sources, _)) = &self.sources
-        {
-            self.unlisted.note(watch.end(), &self.folder, sources);
-        }
+        self.note_inputs(cell, point);
 
         match answer {
             Ok(reply) => reply.record(context).map_err(|error| match error {
@@ -326,20 +303,6 @@ impl Program {
             }
             Err(RequestError::Stopped(error)) => Err(error.into()),
         }
-    }
-
-    /// Watches which files the worker reads. Returns the cell's own watch, if it is the first of its kind.
-    fn watch_files(&self, cell: &Cell, point: &Point<'_>, datasets: &Path) -> Option<Watch> {
-        // Each method or dataset may have files of its own.
-        let mut kind = point.experiment.runs.clone();
-        for name in cell.axes.iter().filter_map(|(_, value)| value.as_text()) {
-            kind.extend([" ", name]);
-        }
-
-        self.unlisted.watch(kind, &self.folder, |path| {
-            // Cache keys already cover the datasets, and a folder with a manifest is another paper.
-            path == datasets || path.join("paper.toml").is_file() || (self.is_output.0)(path)
-        })
     }
 
     /// Sends a request to an idle process, or else to a new one.
@@ -359,28 +322,6 @@ impl Program {
             }
         }
         self.send_request(self.start()?, line, id, context)
-    }
-
-    /// Returns a warning, before cells run, about files outside `sources` that cached cells read and that have
-    /// changed since.
-    pub(crate) fn changed_files(&self, store: &Store) -> Option<String> {
-        let (sources, _) = self.sources.as_ref().ok()?;
-        let changed = unlisted::changed(store, self.slug, &self.folder, sources)?;
-        Some(format!(
-            "{changed}; cached results are still used, so add those that results depend on"
-        ))
-    }
-
-    /// Returns warnings, after cells have run, about files read outside `sources` and about sources that were
-    /// written.
-    pub(crate) fn noticed_files(&self, store: &Store) -> Vec<String> {
-        let Ok((sources, _)) = &self.sources else {
-            return Vec::new();
-        };
-        self.unlisted.note_later_cells(&self.folder, sources);
-        let read = self.unlisted.keep(store, self.slug, sources);
-        let written = self.unlisted.written(self.slug);
-        read.into_iter().chain(written).collect()
     }
 
     /// Stops the idle processes. Later cells start new ones.
@@ -406,7 +347,9 @@ impl Program {
             )));
         }
 
-        Process::start(&self.worker.command, &self.folder)
+        let mut command = self.worker.command.clone();
+        let hook = self.tracker.hook(&mut command);
+        Process::start(&command, &self.folder, hook)
     }
 
     /// Sends a request to a process, and keeps the process for reuse if it replies.

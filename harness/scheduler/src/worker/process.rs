@@ -1,5 +1,6 @@
 //! One worker process: line-based requests and replies, with guaranteed termination.
 
+use std::ffi::OsString;
 use std::fs::File;
 use std::io::{self, BufRead, BufReader, Read, Seek, Write};
 use std::path::Path;
@@ -59,11 +60,16 @@ pub(super) struct Process {
 impl Process {
     /// Starts the command with two threads: one exchanges requests and answers, and the other
     /// collects standard error.
-    pub(super) fn start(command: &[String], folder: &Path) -> Result<Self, RequestError> {
+    pub(super) fn start(
+        command: &[String],
+        folder: &Path,
+        hook: Option<(&str, OsString)>,
+    ) -> Result<Self, RequestError> {
         let failed =
             |error: io::Error| RequestError::cannot_start(cannot_start(command, folder, &error));
         let mut prepared = prepared(command, folder);
         prepared
+            .envs(hook)
             .stdin(Stdio::piped())
             .stdout(Stdio::piped())
             .stderr(Stdio::piped());

@@ -1,15 +1,16 @@
 //! Detects that a worker's results have changed although its cache keys have not.
 //!
-//! No list of sources covers environment variables, files that native code reads or upgraded packages. So a few
-//! cheap cached cells are run again, and their bits are compared.
+//! A changed file outside `sources` settles that. But no trace is complete, and most changes of packages and variables
+//! alter no result. So a few cheap cached cells are also run again, and their bits are compared.
 
 use std::collections::BTreeSet;
-use std::sync::atomic::AtomicBool;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use harness_core::{Outcome, Value};
 
 use super::Program;
+use super::inputs::name_list;
 use crate::datasets::Datasets;
 use crate::plan::{Job, Plan};
 use crate::progress::Quiet;
@@ -35,13 +36,67 @@ pub struct Recheck {
     pub warnings: Vec<String>,
 }
 
-/// Runs a sample of a paper's cached cells again, until one differs.
+/// Checks a worker's cached cells by their inputs, and then by a sample.
 pub(crate) fn recheck(
     program: &Program,
     plan: &Plan<'_>,
     store: &Store,
     datasets: &Datasets,
 ) -> Recheck {
+    program.is_unchecked.store(false, Ordering::Relaxed);
+    let Some(mut ledger) = program.ledger(store.directory()) else {
+        return Recheck::default();
+    };
+    if let Some(changes) = program.describe_changes(&ledger, store.directory()) {
+        return Recheck {
+            warnings: vec![format!("{changes}; all cells run again")],
+            changed: Some(changes),
+            unchecked: None,
+        };
+    }
+    if !plan.of_paper(program.slug()).iter().any(Job::is_hit) {
+        return Recheck::default();
+    }
+
+    let (mut result, is_complete) = repeat_sample(program, plan, store, datasets);
+    if result.changed.is_some() {
+        return result;
+    }
+    if is_complete {
+        ledger.accept_environment();
+    } else if let Some(names) = name_list(ledger.changed_environment()) {
+        result.unchecked = Some(format!(
+            "{names} changed, so the cached results may be outdated; they cannot be checked, because the cells are slow, fail or do not repeat bit for bit"
+        ));
+    }
+
+    // These results come from an earlier version or from another cache.
+    if ledger.is_empty() {
+        ledger.add_gap();
+    }
+    // If this fails, the next command finds the same changes.
+    drop(ledger.save());
+
+    if !result.warnings.is_empty() {
+        program.is_unchecked.store(true, Ordering::Relaxed);
+        if ledger.has_gap() {
+            result.warnings.push(format!(
+                "{}: files outside the worker's folder were not all tracked; after changing one, add it to `sources`",
+                program.slug()
+            ));
+        }
+    }
+    result
+}
+
+/// Runs a sample of a paper's cached cells again, until one differs. Also returns whether it has confirmed every
+/// experiment and named axis value.
+fn repeat_sample(
+    program: &Program,
+    plan: &Plan<'_>,
+    store: &Store,
+    datasets: &Datasets,
+) -> (Recheck, bool) {
     let slug = program.slug();
     let hits = plan
         .of_paper(slug)
@@ -49,6 +104,15 @@ pub(crate) fn recheck(
         .filter_map(|job| Some((job, job.location?)))
         .collect();
     let (sample, too_slow) = sample(hits, &store.index());
+
+    let sampled: BTreeSet<_> = sample
+        .iter()
+        .flat_map(|(job, _)| named_values(job))
+        .collect();
+    let cached = plan.of_paper(slug).iter().filter(|job| job.is_hit());
+    let has_all_values = cached
+        .flat_map(named_values)
+        .all(|value| sampled.contains(&value));
 
     let mut reader = store.reader();
     let mut warnings = Vec::new();
@@ -72,11 +136,12 @@ pub(crate) fn recheck(
                 let warning = format!(
                     "{cell} no longer gives its cached result, so all cells of {slug} run again; something outside `sources` and `version` has changed, such as an environment variable, a file or a package; `--allow-mixed` accepts the earlier results"
                 );
-                return Recheck {
+                let result = Recheck {
                     changed: Some(digest),
                     unchecked: None,
                     warnings: vec![warning],
                 };
+                return (result, false);
             }
             Err(problem) => {
                 unchecked.insert(&cell.experiment);
@@ -92,10 +157,12 @@ pub(crate) fn recheck(
             "cached results of {slug}/{experiment} are used unchecked, because even one cell is slow to repeat; `verify` compares them"
         ));
     }
-    Recheck {
+    let is_complete = has_all_values && warnings.is_empty();
+    let result = Recheck {
         warnings,
         ..Recheck::default()
-    }
+    };
+    (result, is_complete)
 }
 
 /// Runs a cell again, and returns its digest if that is not the `expected` one. An error says why it cannot be checked.

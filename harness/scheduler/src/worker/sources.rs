@@ -6,6 +6,7 @@ use std::path::{Path, PathBuf};
 use std::time::SystemTime;
 
 use harness_core::manifest::Worker;
+use kit_tracker::{matches_pattern, names};
 
 use super::process::output_of;
 use crate::key::{PROTOCOL, PaperFacts};
@@ -151,50 +152,11 @@ fn matching_names(folder: &Path, parent: &str, pattern: &str) -> Vec<String> {
         .collect()
 }
 
-/// Lists a folder, without hidden and generated files.
-pub fn names(folder: &Path) -> Vec<String> {
-    let Ok(entries) = fs::read_dir(folder) else {
-        return Vec::new();
-    };
-    entries
-        .flatten()
-        .filter_map(|entry| entry.file_name().into_string().ok())
-        .filter(|name| !name.starts_with('.') && name != "__pycache__")
-        .collect()
-}
-
-/// Returns whether a name matches a pattern, in which `*` matches any characters.
-pub fn matches_pattern(name: &str, pattern: &str) -> bool {
-    let Some((start, rest)) = pattern.split_once('*') else {
-        return name == pattern;
-    };
-    let Some(name) = name.strip_prefix(start) else {
-        return false;
-    };
-    let ends = name.char_indices().map(|(index, _)| index);
-    ends.chain([name.len()])
-        .any(|index| matches_pattern(&name[index..], rest))
-}
-
 #[cfg(test)]
 mod tests {
     use harness_testkit::tempfile::tempdir;
 
     use super::*;
-
-    #[test]
-    fn a_star_matches_any_characters() {
-        assert!(
-            matches_pattern("a.py", "*.py")
-                && matches_pattern("a.py", "a.py")
-                && matches_pattern("aßb.py", "a*b*")
-        );
-        assert!(
-            !matches_pattern("a.pyc", "*.py")
-                && !matches_pattern("b.py", "a*")
-                && !matches_pattern("", "?")
-        );
-    }
 
     #[test]
     fn the_digest_is_of_the_sources_and_of_nothing_else() {

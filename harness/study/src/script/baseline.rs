@@ -6,8 +6,8 @@ use std::path::{Path, PathBuf};
 use std::sync::{Mutex, PoisonError};
 
 use harness_scheduler::source::short_digest;
+use kit_tracker::observer::left_by_runs;
 
-use super::observer::left_by_runs;
 use crate::failure::Failure;
 use crate::run_folder::lock;
 use crate::workspace::{Inputs, Listing, Stamps, stamps};

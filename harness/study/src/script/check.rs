@@ -15,8 +15,17 @@ use crate::reading::Reading;
 use crate::run_folder::{Call, RunFolder, RunRecord, lock};
 use crate::workspace::{Inputs, modified};
 
-/// The message that names the inputs which are not traced.
-pub(super) const UNTRACKED: &str = "Not tracked: the packages of languages other than Python, and files that those languages open by an absolute path (list them in `shared`)";
+/// Returns the message that names the inputs which are not traced.
+pub(super) fn untracked(sees_compiled_code: bool) -> String {
+    let readers = if sees_compiled_code {
+        "those languages"
+    } else {
+        "those languages or compiled libraries"
+    };
+    format!(
+        "Not tracked: the packages of languages other than Python, and files that {readers} open by an absolute path (list them in `shared`)"
+    )
+}
 
 /// The result of checking the saved runs, with a message for the user.
 pub(super) enum Checked {
@@ -151,8 +160,9 @@ impl Script {
         );
         if obstacle.is_some() {
             let slug = self.slug;
+            let untracked = untracked(reused.iter().all(|cell| cell.record.sees_compiled_code));
             line =
-                format!("{line}. {UNTRACKED}. After changing those, run `reproduce clean {slug}`.");
+                format!("{line}. {untracked}. After changing those, run `reproduce clean {slug}`.");
         }
         Some(Checked::Reusable(line))
     }

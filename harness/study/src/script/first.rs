@@ -8,7 +8,7 @@ use std::time::Duration;
 use harness_core::{Axes, Size, grid, shell};
 use harness_scheduler::source::Task;
 
-use super::check::UNTRACKED;
+use super::check::untracked;
 use super::inputs::named_inputs;
 use super::recheck::saved_runs;
 use super::{Callbacks, Script};
@@ -186,7 +186,8 @@ fn describe_tracking(record: &RunRecord, root: &Path) -> String {
             listed(names.into_iter(), 5, ", ")
         }
     });
-    format!("\n  Tracked files: {files}\n  Tracked variables: {variables}\n  {UNTRACKED}")
+    let untracked = untracked(record.sees_compiled_code);
+    format!("\n  Tracked files: {files}\n  Tracked variables: {variables}\n  {untracked}")
 }
 
 /// Returns a run of every other grid point, starting at the far end and in the middle of the grid.

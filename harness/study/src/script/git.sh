@@ -1,7 +1,7 @@
 #!/bin/sh
 # Stands in for Git during a run. A command that describes the working tree reads every file in it, and each would
 # become an input of the run. So such a command sees the user's own folder instead of the run's copy.
-# `observer.rs` sets the variables.
+# `git.rs` sets the variables.
 PATH=$(printf %s "$PATH" | tr : '\n' | grep -vxF "${0%/*}" | paste -sd : -)
 subcommand='' previous='' folder=.
 for word; do

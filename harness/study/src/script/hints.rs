@@ -5,37 +5,12 @@
 
 use std::path::Path;
 
-use harness_scheduler::source::{Task, matches_pattern};
+use harness_scheduler::source::Task;
 
 use super::Script;
-use super::observer::{Observed, VARIABLE};
 use super::recheck::saved_runs;
 use crate::run_folder::{RunFolder, RunRecord};
 use crate::workspace::{Inputs, NAMES, stamp, variable, variable_name};
-
-/// The variables that decide which packages Python finds.
-const SEARCH_PATHS: [&str; 3] = [VARIABLE, "VIRTUAL_ENV", "CONDA_PREFIX"];
-/// The variables that describe a terminal, a login or a cluster job. Many packages read them, and each session has its own.
-const SESSION: &str = "*TERM* COLUMNS LINES *DISPLAY TMUX* SSH_* XDG_* TMPDIR PATH *PWD JPY_* VSCODE_* \
-    SLURM_* PBS_* LSB_* HOSTNAME CUDA_VISIBLE_DEVICES";
-
-/// Returns the variables that have chosen a run's packages, or that these asked for by name.
-pub(super) fn package_variables(observed: &Observed) -> Vec<String> {
-    let is_session = |name: &str| {
-        SESSION
-            .split(' ')
-            .any(|pattern| matches_pattern(name, pattern))
-    };
-    let asked = observed
-        .of("package-variable")
-        .filter_map(|name| name.to_str());
-    let search_paths = SEARCH_PATHS.into_iter().filter(|_| observed.has("package"));
-    asked
-        .filter(|name| !is_session(name))
-        .chain(search_paths)
-        .map(str::to_owned)
-        .collect()
-}
 
 /// Returns whether a file belongs to an installed Python package.
 fn is_installed(file: &Path) -> bool {

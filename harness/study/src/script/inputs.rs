@@ -8,12 +8,11 @@ use std::sync::LazyLock;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use harness_scheduler::source::matches_pattern;
+use kit_tracker::{Observed, observer};
 use regex::Regex;
 
 use super::Script;
 use super::baseline::SHARED;
-use super::hints::package_variables;
-use super::observer::{self, Observed};
 use crate::run_folder::{Call, RunFolder};
 use crate::workspace::{
     ABSENT, Inputs, LEFT, NAMES, has_extension, is_current, is_lookup, stamp, variable,
@@ -133,7 +132,7 @@ impl Script {
 
         let hinted = reported("hinted-variable").chain(reported("package-variable"));
         let hinted = hinted.filter(is_inherited);
-        let of_packages = package_variables(observed);
+        let of_packages = observed.package_variables();
         let hinted = hinted.chain(of_packages.iter().map(String::as_str));
         let mut hints: Inputs = hinted.chain([observer::VARIABLE]).map(variable).collect();
         for file in observed.of("hint").chain(observed.of("package")) {

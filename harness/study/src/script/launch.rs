@@ -9,14 +9,14 @@ use std::time::{Duration, UNIX_EPOCH};
 
 use harness_scheduler::source::now;
 use kit_process::{Group, cannot_start, prepared};
+use kit_tracker::observer::Isolation;
+use kit_tracker::{Observed, Observer};
 
 use super::devices::{self, Slot};
-use super::hints::package_variables;
 use super::inputs::ListedFolders;
 use super::leftovers::Attempt;
-use super::observer::{Observed, Observer};
 use super::shared::{SharedFiles, file_time};
-use super::{Callbacks, Script};
+use super::{Callbacks, Script, git};
 use crate::failure::Failure;
 use crate::run_folder::{Call, POLL_INTERVAL, RunFolder, RunRecord, Stop, glob, lock};
 use crate::workspace::{Inputs, Workspace, is_current, is_lookup, series};
@@ -203,7 +203,7 @@ impl Script {
         if !missed.is_empty() {
             return self.provide_missed(&missed, run, callbacks).map(|()| None);
         }
-        let crash = ending?;
+        let crash = ending?.or_else(|| observed.failure().as_deref().map(hidden_failure));
         if let Some(module) = observed.of("uncopied").next() {
             return self.provide_module(module, &used).map(|()| None);
         }
@@ -246,7 +246,8 @@ impl Script {
                 had_company,
                 setup: Some(self.setup.clone()),
                 hints: Some(hints),
-                package_variables: package_variables(&observed),
+                package_variables: observed.package_variables(),
+                sees_compiled_code: observed.sees_compiled_code(),
                 diverged_under: None,
                 is_revoked: false,
             },
@@ -260,7 +261,21 @@ impl Script {
             let results = glob(&self.listing.root, &call.results);
             shared.extend(results.iter().filter_map(|file| file.canonicalize().ok()));
         }
-        Observer::new(run, &self.listing, &shared, began)
+
+        let listing = &self.listing;
+        let copy = run.0.join(COPY);
+        let real = |name| listing.root.join(name).canonicalize().ok();
+        let isolation = Isolation {
+            outputs: run.outputs(),
+            root: &listing.root,
+            project: listing.project(),
+            copy: &copy,
+            directory: &listing.directory(&copy),
+            shared: &shared,
+            in_place: &Vec::from_iter(listing.in_place.iter().filter_map(real)),
+            began,
+        };
+        Observer::isolated(run.0.join("observer"), &isolation)
     }
 
     /// Starts the script in `directory`, with its output going to the run's log.
@@ -286,7 +301,12 @@ impl Script {
         prepared
             .env("PYTHONUNBUFFERED", "1")
             .env("PWD", directory)
-            .envs(observer.variables())
+            .envs(git::wrap(
+                observer.folder(),
+                &self.listing,
+                &run.0.join(COPY),
+            )?)
+            .envs([observer.variable()])
             .envs(slot.device.map(|device| (devices::VARIABLE, device)))
             .envs(self.environment.variables())
             .stdin(Stdio::null());
@@ -333,6 +353,10 @@ impl Script {
             self.worker.timeout
         )))
     }
+}
+
+fn hidden_failure(ending: &str) -> String {
+    format!("the script failed (a Python process {ending}, although the command succeeded)")
 }
 
 fn restart_notice(changed: &Inputs) -> String {

@@ -7,10 +7,12 @@ use std::path::{Path, PathBuf};
 use std::sync::{Arc, PoisonError};
 use std::time::SystemTime;
 
+use kit_tracker::Observed;
+use kit_tracker::observer::note_left;
+
 use super::Script;
 use super::baseline::{Baseline, left};
 use super::launch::edited;
-use super::observer::{Observed, note_left};
 use crate::failure::Failure;
 use crate::run_folder::{Call, RunFolder, glob, is_outside};
 use crate::workspace::{

@@ -1,12 +1,11 @@
 //! Short texts that change when a file or folder does.
 
 use std::collections::BTreeMap;
-use std::env;
-use std::fs::{File, Metadata};
+use std::fs::Metadata;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
-use harness_scheduler::source::names;
+use kit_tracker::fingerprint::{content, stamp, stamp_of};
 use walkdir::{DirEntry, WalkDir};
 
 use super::is_environment;
@@ -22,9 +21,8 @@ pub(crate) const ABSENT: &str = "absent";
 pub(super) const PRESENT: &str = "present";
 /// The fingerprint of a file that runs write. It holds until another program changes or deletes the file.
 pub(crate) const LEFT: &str = "left by runs";
-/// The starts of the fingerprints of a folder's names and of a variable.
+/// The start of the fingerprint of a folder's names.
 pub(crate) const NAMES: &str = "names ";
-const VARIABLE: &str = "variable ";
 
 /// Fingerprints of what a run has observed, by the path from the script's folder, or by `$NAME` for a variable.
 pub(crate) type Inputs = BTreeMap<PathBuf, String>;
@@ -34,17 +32,6 @@ pub(crate) type Stamps = BTreeMap<String, String>;
 
 pub(crate) fn modified(file: &Path) -> Option<SystemTime> {
     file.metadata().and_then(|file| file.modified()).ok()
-}
-
-/// Fingerprints a file by its size and time of modification.
-pub(crate) fn stamp(file: &Path) -> String {
-    stamp_of(file.metadata().ok().as_ref())
-}
-
-fn stamp_of(file: Option<&Metadata>) -> String {
-    let time = file.and_then(|file| file.modified().ok()?.duration_since(UNIX_EPOCH).ok());
-    let bytes = file.map_or(0, Metadata::len);
-    format!("{bytes} bytes at {}", time.unwrap_or_default().as_nanos())
 }
 
 /// Returns the time of modification in a [`stamp`].
@@ -77,43 +64,12 @@ fn may_hold_data(entry: &DirEntry) -> bool {
     !(path.ends_with(".git") || is_environment(path) || is_generated(path))
 }
 
-/// Fingerprints a file by its bytes, or a folder by its names.
-pub(crate) fn content(path: &Path) -> String {
-    let mut hasher = blake3::Hasher::new();
-    if File::open(path)
-        .and_then(|file| hasher.update_reader(file).map(drop))
-        .is_err()
-    {
-        let mut names = names(path);
-        names.sort();
-        hasher.update(names.join("/").as_bytes());
-    }
-    hasher.finalize().to_hex()[..32].to_owned()
-}
-
 /// Returns the [`stamp`] of a large file, and the [`content`] of anything else.
 pub(crate) fn fingerprint(path: &Path) -> String {
     match path.metadata() {
         Ok(file) if file.is_file() && file.len() > MAX_HASHED_BYTES => stamp(path),
         _ => content(path),
     }
-}
-
-/// Returns the input for an environment variable. It holds only a digest, because values can be secret.
-pub(crate) fn variable(name: &str) -> (PathBuf, String) {
-    let digest = blake3::hash(format!("{name}={:?}", env::var_os(name)).as_bytes());
-    (
-        format!("${name}").into(),
-        format!("{VARIABLE}{}", &digest.to_hex()[..32]),
-    )
-}
-
-/// Returns the name of the variable that an input stands for, if it does.
-pub(crate) fn variable_name<'a>(name: &'a Path, fingerprint: &str) -> Option<&'a str> {
-    if !fingerprint.starts_with(VARIABLE) {
-        return None;
-    }
-    name.to_str()?.strip_prefix('$')
 }
 
 /// Returns whether a fingerprint says nothing about a file's version.

@@ -8,6 +8,7 @@ use std::path::{Path, PathBuf};
 
 use harness_core::manifest::Study;
 use harness_scheduler::source::short_digest;
+use kit_tracker::{LEVELS, name_from};
 
 use super::fingerprint::{ABSENT, NAMES, PRESENT};
 use super::tree::is_generated;
@@ -18,8 +19,6 @@ use crate::run_folder::glob;
 pub(super) const MAX_COPIED_BYTES: u64 = 256 << 20;
 /// A subfolder with more entries is deferred, and so are all subfolders beyond ten times as many in total.
 pub(super) const MAX_ENTRIES: usize = 1000;
-/// The number of folders above the script's that are mirrored, for paths such as `../data`.
-pub(crate) const LEVELS: usize = 2;
 /// Folders of earlier runs, which are left out.
 pub(super) const GENERATED: [&str; 5] = [
     "__pycache__",
@@ -129,15 +128,7 @@ impl Listing {
 
     /// Returns a real path as seen from the script's folder if it is near, so that the project can be moved.
     pub(crate) fn name_of(&self, path: &Path) -> PathBuf {
-        for (levels, folder) in self.root.ancestors().take(LEVELS + 1).enumerate() {
-            // Every path is below the top of the file system.
-            if folder.parent().is_some()
-                && let Ok(name) = path.strip_prefix(folder)
-            {
-                return Path::new(&"../".repeat(levels)).join(name);
-            }
-        }
-        path.to_owned()
+        name_from(&self.root, path)
     }
 
     /// Returns the nearest folder, from the script's upwards, that is the top of a Python project or a repository.

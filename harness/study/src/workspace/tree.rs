@@ -6,8 +6,9 @@ use std::os::unix::fs::symlink;
 use std::path::{Path, PathBuf};
 
 use harness_scheduler::source::short_digest;
+use kit_tracker::fingerprint::stamp;
 
-use super::fingerprint::{TREE, modified, stamp};
+use super::fingerprint::{TREE, modified};
 use super::listing::GENERATED;
 use super::{backdate, entries, is_managed, is_unchanged};
 use crate::run_folder::OUTPUTS;

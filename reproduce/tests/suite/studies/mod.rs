@@ -2,11 +2,13 @@
 
 mod agreement;
 mod audit;
+mod compiled_code;
 mod data;
 mod doubts;
 mod editing;
 mod files;
 mod first_run;
+mod hidden_crashes;
 mod isolation;
 mod json;
 mod names;

@@ -235,7 +235,11 @@ pub(super) fn of_cells(
             _ => Some(vec![Change::CachedRuns(cause)]),
         });
     }
-    if let Some(file) = changed_packages(project, &work).first() {
+    let mut packages = changed_packages(project, &work);
+    if let Some(worker) = project.papers.program(work.paper.slug) {
+        packages.extend(worker.changed_packages(&project.store()));
+    }
+    if let Some(file) = packages.first() {
         let cause = format!("the installed package with {file} changed");
         return Ok(Some(vec![Change::CachedRuns(cause)]));
     }

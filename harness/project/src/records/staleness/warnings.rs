@@ -23,6 +23,11 @@ use crate::workspace::Project;
 use crate::workspace::layout::COMMITTED;
 
 impl Project {
+    /// Returns whether a run has used a worker's cached results without being able to repeat them.
+    pub fn has_unchecked_results(&self) -> bool {
+        self.papers.programs().iter().any(|it| it.is_unchecked())
+    }
+
     /// Warns of the stale reports of the named papers, or else of all workers and studies. Checking all Rust papers
     /// would run their smoke cells, which takes longer than the commands that call this.
     pub fn warn_if_stale(&self, slugs: &[String]) {

@@ -268,9 +268,8 @@ pub fn recheck_workers(
     }
     if request.allow_mixed {
         for selected in &selection.papers {
-            let program = project.papers.program(selected.paper.slug);
-            if let Some(source) = program.and_then(|program| program.source()) {
-                source.accept_changes(engine.store().directory());
+            if let Some(program) = project.papers.program(selected.paper.slug) {
+                program.accept_changes(engine.store().directory());
             }
         }
         return Ok(());
@@ -304,7 +303,7 @@ pub(crate) fn recheck<'a>(
             let store = engine.store().directory();
             let remedies = if store == project.store() {
                 format!(
-                    "`{clean}` discards them, so that they run again. To keep them, run the study with `--allow-mixed`"
+                    "`{clean}` discards them, so that they run again. To keep them, run once with `--allow-mixed`"
                 )
             } else {
                 let store = quoted(&store.to_string_lossy());

@@ -1,4 +1,4 @@
-"""Starts the observer in each Python process of a run. Every version of Python, including 2.7, can run this file."""
+"""Starts the observer in each Python process of a program. Every version of Python, including 2.7, can run this file."""
 
 import os
 import sys

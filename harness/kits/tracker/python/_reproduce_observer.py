@@ -1,17 +1,21 @@
-"""Reports what a run of a study observes, and keeps it from overwriting the user's files.
+"""Reports what a user's program observes, and keeps a study's run from overwriting the user's files.
 
-`sitecustomize.py` imports this file, which needs Python 3.6, in each process of the run; `observer.rs` reads the events.
+`sitecustomize.py` imports this file, which needs Python 3.6, in each process; `observed.rs` reads the events.
 It wraps functions, because even an empty audit hook runs at every call of `id`, which slows `copy.deepcopy`.
 """
 
 import _io
+import _signal  # type: ignore[import-not-found]
 import abc
+import atexit
 import builtins
 import io
 import os
 import sys
 from _thread import get_ident
 from importlib.machinery import SourceFileLoader
+
+import _reproduce_native as native
 
 # Importing `typing` would take longer than everything else here.
 TYPE_CHECKING = False
@@ -20,7 +24,9 @@ if TYPE_CHECKING:
     from typing import Any
 
 HERE = os.path.dirname(os.path.abspath(__file__))
-# The number of paths of one kind that a process reports. Modules and listed folders have no limit.
+# The variable through which the first Python process tells its descendants of itself and of its supervisor.
+FIRST = "REPRODUCE_OBSERVED"
+# The number of paths of one kind that a script's process reports. Modules and listed folders have no limit.
 MAX_PATHS = 2000
 SYSTEM = ["/dev", "/proc", "/sys", "/usr/lib", "/usr/lib64", "/usr/local/lib"]
 # The folders in which packages keep their settings and resources. The project's own code may keep data there too.
@@ -63,7 +69,7 @@ def is_cached_bytecode(path: str) -> bool:
 
 
 def read_list(name: str) -> "list[str]":
-    """Returns the NUL-terminated entries of a file beside this one."""
+    """Returns the NUL-terminated entries of a file. A relative name starts beside this one."""
     with raw_open(os.path.join(HERE, name), "rb") as file:
         return [os.fsdecode(entry) for entry in file.read().split(b"\0")[:-1]]
 
@@ -83,7 +89,8 @@ class Observer:
     """Appends the events of one process, and imports the project's modules from the run's copy."""
 
     def __init__(self) -> None:
-        began, self.made, self.changed, *paths = read_list("settings")
+        mode, began, self.made, self.changed, *paths = read_list("settings")
+        self.is_isolated = mode == "isolated"
         self.store, self.root, self.project, self.copy, self.directory = folders(paths)
         self.began, self.shared = int(began), folders(read_list("shared"))
         self.in_place = (self.store, *read_list("in-place"))
@@ -94,6 +101,12 @@ class Observer:
         self.caches = folders([os.environ[name] for name in CACHES if os.environ.get(name)])
         home, temporary = folders([os.path.expanduser("~"), os.environ.get("TMPDIR", "/tmp")])
         self.resources = (*folders(RESOURCES), home + ".", temporary + "torchinductor_")
+        # Nothing shows on whose behalf compiled code reads a file, so these folders count as the system's.
+        self.system = (*self.resources, *self.caches, *folders(["/usr", "/run", "/var/cache", *prefixes]))
+        # The home folder, for one, has such folders inside it, although it may be the project's.
+        self.enclosed = tuple(it for it in self.system if it.startswith(self.root) and it != self.root)
+        self.tools = folders([os.path.join(prefix, "bin") for prefix in [*prefixes, os.path.expanduser("~/.local")]])
+        self.pid = os.getpid()
         self.reported: dict[str, set[str]] = {}
         self.real_folders: dict[str, str] = {}
         self.authors: dict[str, int] = {}
@@ -133,7 +146,7 @@ class Observer:
 
     def is_full(self, kind: str) -> bool:
         """Returns whether no further path of a kind is reported."""
-        return len(self.reported.get(kind, ())) >= MAX_PATHS
+        return (self.is_isolated or kind != "data") and len(self.reported.get(kind, ())) >= MAX_PATHS
 
     def real_folder(self, folder: str) -> str:
         """Returns the real path of a folder with a final slash, or an empty text if it is installed."""
@@ -161,7 +174,7 @@ class Observer:
         """Returns whose code a frame runs."""
         file = frame.f_code.co_filename
         if file not in self.authors:
-            is_own = not file.startswith("<frozen") and self.locate(file)
+            is_own = not file.startswith(("<frozen", "<race")) and self.locate(file)
             self.authors[file] = OWN if is_own else PACKAGE if is_installed(file) else STANDARD
         return self.authors[file]
 
@@ -181,9 +194,13 @@ class Observer:
         """Returns whether the event comes from a module whose name starts in one of these ways."""
         return any(str(frame.f_globals.get("__name__")).startswith(modules) for frame in self.callers())
 
+    def is_in_root(self, path: str) -> bool:
+        """Returns whether a path is in the program's folder, and not in a folder of the system inside it."""
+        return path.startswith(self.root) and not path.startswith(self.enclosed)
+
     def is_private(self, path: str) -> bool:
         """Returns whether a package is using its own cache or settings."""
-        if path.startswith((self.store, self.root)):
+        if path.startswith(self.store) or self.is_in_root(path):
             return False
         if path.startswith(self.resources):
             return not self.is_direct()
@@ -263,6 +280,8 @@ class Observer:
         if (destroys or not status) and not os.path.isdir(path):
             append(self.made, path)
             self.report("made", path)
+            if not os.path.exists(path):
+                self.report("created", path)
         elif status and path not in self.reported.get("written", ()):
             append(self.changed, path)
         if status:
@@ -281,6 +300,60 @@ class Observer:
             self.read(path)
         if flags & (os.O_WRONLY | os.O_CREAT | os.O_TRUNC):
             self.write(path, bool(flags & os.O_TRUNC))
+
+    def open_natively(self, thread: int, folder: int, address: int, flags: int) -> None:
+        """Handles the system call `open`, in the supervisor."""
+        try:
+            name = native.requested_path(thread, folder, address)
+        except OSError as error:
+            if isinstance(error, PermissionError) and thread == self.pid:
+                self.report("blind", "")
+            return
+        # The system's libraries have a version in their names.
+        path = "" if is_installed(name) or "/__pycache__/" in name or ".so." in name else self.locate(name)
+        if not path or path.startswith(self.store) or (path.startswith(self.system) and not self.is_in_root(path)):
+            return
+        # Git reads the whole working tree to describe it.
+        if "/.git/" in path or os.path.basename(os.readlink(f"/proc/{thread}/exe")) == "git":
+            return
+
+        # SQLite, for one, opens every file for writing, and keeps temporary ones that several runs share.
+        if flags & os.O_CREAT and not os.path.exists(path):
+            self.write(path, destroys=False)
+        elif flags & (os.O_WRONLY | os.O_RDWR) and os.path.isfile(path):
+            if os.stat(path).st_mtime_ns > self.began and self.is_made(path):
+                self.report("made", path)
+            self.report("writable", path)
+        if not flags & (os.O_WRONLY | os.O_TRUNC) and path not in self.reported.get("made", ()):
+            self.read(path)
+
+    def is_made(self, path: str) -> bool:
+        """Returns whether any run has made a file."""
+        return path in self.reported.get("made", ()) or (os.path.exists(self.made) and path in read_list(self.made))
+
+    def notify(self, call: str, thread: int, *arguments: int) -> None:
+        """Handles a system call, in the supervisor."""
+        # The supervisor was forked within a handler.
+        self.busy.clear()
+        if call == "open":
+            self.handle(self.open_natively, (thread, *arguments))
+        else:
+            self.handle(self.report_process, ("exited", thread, *arguments))
+
+    def report_process(self, *words: object) -> None:
+        """Reports a step in the life of a script's process. `ending.rs` describes the words."""
+        if self.is_isolated:
+            append(os.path.join(HERE, "events"), " ".join(map(str, ("process", *words))))
+
+    def end(self, status: int = 0) -> None:
+        """Reports that this process is ending by itself. Its forks are left to it."""
+        if os.getpid() == self.pid:
+            self.report_process("ended", self.pid, status, int(self.runs_own_file()))
+
+    def runs_own_file(self) -> bool:
+        """Returns whether the main module is the user's file."""
+        file = (getattr(sys, "argv", None) or [""])[0]
+        return os.path.isfile(file) and not os.path.realpath(file).startswith(self.tools) and bool(self.locate(file))
 
     def remove(self, *paths: "Any", **keywords: "Any") -> None:
         """Handles the removal of a file, or a move, which destroys both files."""
@@ -475,7 +548,47 @@ def trace_variables() -> None:
     environ.__getitem__, environ.__iter__ = preceded(environ.__getitem__, observer.read_variable), names
 
 
+def trace_system_calls(supervisor: int) -> None:
+    """Joins the supervisor of the first Python process, or starts one in that process."""
+    if not supervisor:
+        try:
+            supervisor = native.start(observer.notify)
+        except (ImportError, OSError, ValueError):
+            supervisor = 0
+    if not supervisor:
+        observer.report("blind", "")
+        return
+    native.allow(supervisor)
+    if hasattr(os, "register_at_fork"):
+        os.register_at_fork(after_in_child=lambda: native.allow(supervisor))
+    os.environ[FIRST] += f" {supervisor}"
+
+
+def trace_process() -> None:
+    """Reports the start of this process, and prepares to report its system calls and its end."""
+    hook, _, ancestor = os.environ.get(FIRST, "").rpartition(":")
+    first, _, supervisor = ancestor.partition(" ") if hook == HERE else (str(observer.pid), "", "")
+    os.environ[FIRST] = f"{HERE}:{first}"
+    trace_system_calls(int(supervisor or 0))
+
+    arguments = getattr(sys, "orig_argv", None) or getattr(sys, "argv", [])
+    # A module's file is unknown until it runs.
+    is_own = getattr(sys, "argv", [])[:1] == ["-m"] or observer.runs_own_file()
+    # A shell makes its background jobs ignore Ctrl-C.
+    is_background = _signal.getsignal(_signal.SIGINT) == _signal.SIG_IGN
+    place = "nested" if int(first) != observer.pid else "background" if is_background else "foreground"
+    observer.report_process("began", observer.pid, place, int(is_own), ascii(arguments))
+
+    # The interpreter keeps an uncaught exception under this name.
+    atexit.register(lambda: observer.handle(observer.end, (int(hasattr(sys, "last_value")),)))
+    Traced(os, "_exit", observer.end)
+    for name in ["execv", "execve"]:
+        Traced(os, name, lambda *_, **__: observer.end())
+
+
 observer = Observer()
+# The supervisor is a fork, which must keep the original functions.
+observer.handle(trace_process, ())
 observer.handle(observer.search, ("sitecustomize", list(sys.path_importer_cache)))
 observer.handle(observer.read, (getattr(sys, "argv", [""])[0],))
 trace_files()

@@ -1,9 +1,9 @@
-//! Detects which files in a folder are read and written, with Linux's inotify.
+//! Detects which files in a folder are read and written, with Linux's inotify. It serves programs in any language.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
-use super::sources::names;
+use crate::names::names;
 
 /// The maximum number of folders that are watched.
 const MAX_FOLDERS: usize = 1000;
@@ -12,7 +12,7 @@ const CACHE: &str = "__pycache__";
 
 /// A watch on the files under a folder, which sees accesses by any process.
 #[derive(Debug)]
-pub(super) struct Watch {
+pub struct Watch {
     inotify: std::os::fd::OwnedFd,
     /// The watched folders, by watch descriptor.
     folders: BTreeMap<i32, PathBuf>,
@@ -29,7 +29,7 @@ struct Access {
 
 impl Watch {
     /// Starts watching; `None` if the system allows no more watches.
-    pub(super) fn start(folder: &Path, is_excluded: impl Fn(&Path) -> bool) -> Option<Self> {
+    pub fn start(folder: &Path, is_excluded: impl Fn(&Path) -> bool) -> Option<Self> {
         use rustix::fs::inotify::{CreateFlags, WatchFlags, add_watch, init};
 
         let written = WatchFlags::CREATE | WatchFlags::MODIFY | WatchFlags::MOVED_TO;
@@ -59,7 +59,7 @@ impl Watch {
     }
 
     /// Takes the events from the kernel, whose queue has a limited length.
-    pub(super) fn poll(&mut self) {
+    pub fn poll(&mut self) {
         use rustix::fs::inotify::{ReadFlags, Reader};
 
         let mut buffer = [std::mem::MaybeUninit::uninit(); 4096];
@@ -75,8 +75,8 @@ impl Watch {
         }
     }
 
-    /// Returns the canonical paths of the files that were read, and of those that were written.
-    pub(super) fn end(mut self) -> [BTreeSet<PathBuf>; 2] {
+    /// Returns the canonical paths of the files that were read since the last call, and of those ever written.
+    pub fn take(&mut self) -> [BTreeSet<PathBuf>; 2] {
         self.poll();
 
         let mut opened = BTreeSet::new();
@@ -94,6 +94,7 @@ impl Watch {
                 written.insert(path);
             }
         }
+        self.accesses.retain(|access| access.is_write);
         [&opened - &written, written]
     }
 }

@@ -1,0 +1,58 @@
+//! Short texts that change when a file, a folder or a variable does.
+
+use std::env;
+use std::fs::{File, Metadata};
+use std::path::{Path, PathBuf};
+use std::time::UNIX_EPOCH;
+
+use crate::names::names;
+
+/// The start of the fingerprint of a variable.
+const VARIABLE: &str = "variable ";
+
+/// Fingerprints a file by its size and time of modification.
+pub fn stamp(file: &Path) -> String {
+    stamp_of(file.metadata().ok().as_ref())
+}
+
+/// Returns the [`stamp`] of a file with this metadata.
+pub fn stamp_of(file: Option<&Metadata>) -> String {
+    let time = file.and_then(|file| file.modified().ok()?.duration_since(UNIX_EPOCH).ok());
+    let bytes = file.map_or(0, Metadata::len);
+    format!("{bytes} bytes at {}", time.unwrap_or_default().as_nanos())
+}
+
+/// Fingerprints a file by its bytes, or a folder by its names.
+pub fn content(path: &Path) -> String {
+    let mut hasher = blake3::Hasher::new();
+    if File::open(path)
+        .and_then(|file| hasher.update_reader(file).map(drop))
+        .is_err()
+    {
+        return of_names(names(path));
+    }
+    hasher.finalize().to_hex()[..32].to_owned()
+}
+
+/// Fingerprints the names in a folder.
+pub(crate) fn of_names(mut names: Vec<String>) -> String {
+    names.sort();
+    blake3::hash(names.join("/").as_bytes()).to_hex()[..32].to_owned()
+}
+
+/// Returns `$NAME` and the fingerprint of an environment variable. It holds only a digest, because values can be secret.
+pub fn variable(name: &str) -> (PathBuf, String) {
+    let digest = blake3::hash(format!("{name}={:?}", env::var_os(name)).as_bytes());
+    (
+        format!("${name}").into(),
+        format!("{VARIABLE}{}", &digest.to_hex()[..32]),
+    )
+}
+
+/// Returns the name of the variable that an input stands for, if it does.
+pub fn variable_name<'a>(name: &'a Path, fingerprint: &str) -> Option<&'a str> {
+    if !fingerprint.starts_with(VARIABLE) {
+        return None;
+    }
+    name.to_str()?.strip_prefix('$')
+}

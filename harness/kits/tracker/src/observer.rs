@@ -1,0 +1,264 @@
+//! Installs the hook in `python`, and reads what it has appended.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::ffi::{OsStr, OsString};
+use std::fs::{self, File};
+use std::io::{Read as _, Seek as _, SeekFrom, Write as _};
+use std::os::unix::ffi::OsStrExt as _;
+use std::path::{Path, PathBuf};
+use std::time::{SystemTime, UNIX_EPOCH};
+use std::{env, io};
+
+use crate::fingerprint::stamp;
+use crate::observed::Observed;
+
+/// The variable through which Python finds the hook.
+pub const VARIABLE: &str = "PYTHONPATH";
+/// The file, beside the folders of runs, that lists the outside paths that runs have made. Once a run has ended, its
+/// files are listed again, each after its stamp.
+const WRITTEN: &str = ".written";
+/// The same for the other paths that runs have written. Unlike those, they remain protected.
+const CHANGED: &str = ".changed";
+
+const MODULES: [(&str, &str); 3] = [
+    (
+        "sitecustomize.py",
+        include_str!("../python/sitecustomize.py"),
+    ),
+    (
+        "_reproduce_observer.py",
+        include_str!("../python/_reproduce_observer.py"),
+    ),
+    (
+        "_reproduce_native.py",
+        include_str!("../python/_reproduce_native.py"),
+    ),
+];
+
+/// The places of a run that works in a copy of the user's folder. All paths are real.
+#[derive(Debug)]
+pub struct Isolation<'a> {
+    /// The folder that holds all runs.
+    pub outputs: &'a Path,
+    /// The user's folder.
+    pub root: &'a Path,
+    /// The folder whose modules are imported from the copy.
+    pub project: &'a Path,
+    /// The top of the copy.
+    pub copy: &'a Path,
+    /// The working directory in the copy.
+    pub directory: &'a Path,
+    /// The paths that the run may overwrite.
+    pub shared: &'a [PathBuf],
+    /// The other paths that are not copied.
+    pub in_place: &'a [PathBuf],
+    /// When the command began. The run may also overwrite the files that were modified since.
+    pub began: SystemTime,
+}
+
+/// The hook of some processes. On drop, its files are removed.
+#[derive(Debug)]
+pub struct Observer {
+    folder: PathBuf,
+    outputs: PathBuf,
+    /// The number of bytes of events that have been read.
+    offset: u64,
+}
+
+/// Encodes entries as a NUL-terminated list.
+fn list(entries: impl IntoIterator<Item = impl AsRef<OsStr>>) -> Vec<u8> {
+    entries
+        .into_iter()
+        .flat_map(|entry| [entry.as_ref().as_bytes(), b"\0"].concat())
+        .collect()
+}
+
+/// Returns the paths in a list that no other program has written since runs did.
+fn untouched(log: &Path) -> BTreeSet<PathBuf> {
+    let bytes = fs::read(log).unwrap_or_default();
+    let entries = bytes.split(|byte| *byte == 0);
+    let mut last: BTreeMap<_, _> = entries.filter_map(split_stamp).collect();
+    last.retain(|path, old| old.is_empty() || stamp(path) == *old);
+    last.into_keys().collect()
+}
+
+/// Splits an entry into an absolute path, and the stamp that precedes it.
+pub(crate) fn split_stamp(entry: &[u8]) -> Option<(PathBuf, String)> {
+    let (stamp, path) = entry.split_at(entry.iter().position(|byte| *byte == b'/')?);
+    let stamp = String::from_utf8_lossy(stamp).into_owned();
+    Some((OsStr::from_bytes(path).into(), stamp))
+}
+
+/// Appends files to a list, with their present stamps.
+fn log<'a>(log: &Path, files: impl Iterator<Item = &'a PathBuf>) {
+    let stamped = |file: &PathBuf| OsString::from_iter([stamp(file).as_ref(), file.as_os_str()]);
+    let stamps = list(files.map(stamped));
+    if !stamps.is_empty() {
+        let file = File::options().append(true).create(true).open(log);
+        // If this fails, the run's record cannot be written either.
+        drop(file.and_then(|mut file| file.write_all(&stamps)));
+    }
+}
+
+/// Returns the outside paths that runs have made, and that no other program has written since.
+pub fn made(outputs: &Path) -> BTreeSet<PathBuf> {
+    untouched(&outputs.join(WRITTEN))
+}
+
+/// Returns all outside paths that are as runs have left them.
+pub fn left_by_runs(outputs: &Path) -> BTreeSet<PathBuf> {
+    &made(outputs) | &untouched(&outputs.join(CHANGED))
+}
+
+/// Notes that runs have left these files in their present state.
+pub fn note_left(outputs: &Path, files: &BTreeSet<PathBuf>) {
+    log(&outputs.join(CHANGED), files.iter());
+}
+
+/// Returns a list of folders that starts with `first`, and goes on with the user's value of a variable.
+pub fn prepended(first: &Path, variable: &str) -> OsString {
+    let mut path = first.as_os_str().to_owned();
+    if let Some(inherited) = env::var_os(variable)
+        && !inherited.is_empty()
+    {
+        path.extend([OsStr::new(":"), &inherited]);
+    }
+    path
+}
+
+impl Observer {
+    /// Installs the hook in a new `folder`, for one run that works in a copy.
+    pub fn isolated(folder: PathBuf, isolation: &Isolation<'_>) -> io::Result<Self> {
+        fs::create_dir_all(&folder)?;
+        Self::install(folder, "isolated", isolation)
+    }
+
+    /// Installs the hook in a temporary folder, for processes that work in the real path `root` and may write anywhere.
+    pub fn in_place(root: &Path) -> io::Result<Self> {
+        let temporary = tempfile::Builder::new().prefix("reproduce-").tempdir()?;
+        let folder = temporary.keep().canonicalize()?;
+        let isolation = Isolation {
+            outputs: &folder,
+            root,
+            project: root,
+            copy: root,
+            directory: root,
+            shared: &["/".into()],
+            in_place: &[],
+            began: folder.metadata()?.modified()?,
+        };
+        Self::install(folder.clone(), "in-place", &isolation)
+    }
+
+    fn install(folder: PathBuf, mode: &str, isolation: &Isolation<'_>) -> io::Result<Self> {
+        let outputs = isolation.outputs;
+        let observer = Self {
+            folder,
+            outputs: outputs.to_owned(),
+            offset: 0,
+        };
+
+        let began = isolation.began.duration_since(UNIX_EPOCH);
+        let began = began.unwrap_or_default().as_nanos().to_string();
+        // The hook unpacks these in the same order.
+        let settings: [&Path; 9] = [
+            mode.as_ref(),
+            began.as_ref(),
+            &outputs.join(WRITTEN),
+            &outputs.join(CHANGED),
+            outputs,
+            isolation.root,
+            isolation.project,
+            isolation.copy,
+            isolation.directory,
+        ];
+        let in_place = isolation.in_place.iter().chain(isolation.shared);
+
+        for (name, bytes) in [
+            ("settings", list(settings)),
+            ("shared", list(isolation.shared)),
+            ("in-place", list(in_place.map(|path| path.join("")))),
+            ("made", list(made(outputs))),
+        ] {
+            fs::write(observer.folder.join(name), bytes)?;
+        }
+        for (name, source) in MODULES {
+            fs::write(observer.folder.join(name), source)?;
+        }
+        Ok(observer)
+    }
+
+    /// Returns the folder of the hook.
+    pub fn folder(&self) -> &Path {
+        &self.folder
+    }
+
+    /// Returns the variable that installs the hook.
+    pub fn variable(&self) -> (&'static str, OsString) {
+        (VARIABLE, prepended(&self.folder, VARIABLE))
+    }
+
+    /// Calls `warn` if a Python process cannot load the hook. That process waits until this has happened.
+    pub fn announce_failure(&self, warn: impl FnOnce()) {
+        let request = self.folder.join("unobserved");
+        // A colon splits the hook's entry in the search path.
+        if request.exists() || self.folder.as_os_str().as_bytes().contains(&b':') {
+            warn();
+            // If this fails, the process goes on after a few seconds.
+            drop(fs::rename(
+                request,
+                self.folder.join("unobserved-announced"),
+            ));
+        }
+    }
+
+    /// Keeps the hook in a command that sets [`VARIABLE`] itself.
+    pub fn keep_in(&self, command: &mut [String]) {
+        for word in command {
+            if let Some(folders) = word.strip_prefix("PYTHONPATH=") {
+                *word = format!("{VARIABLE}={}:{folders}", self.folder.display());
+            }
+        }
+    }
+
+    /// Returns the events since the last call.
+    pub fn read_new(&mut self) -> Observed {
+        let mut bytes = Vec::new();
+        // The file is missing until a Python process starts.
+        if let Ok(mut file) = File::open(self.folder.join("events"))
+            && file.seek(SeekFrom::Start(self.offset)).is_ok()
+        {
+            drop(file.read_to_end(&mut bytes));
+        }
+        // A process may be in the middle of an entry.
+        let end = bytes.iter().rposition(|byte| *byte == 0);
+        bytes.truncate(end.map_or(0, |end| end + 1));
+        self.offset += bytes.len() as u64;
+        Observed::parse(&bytes)
+    }
+
+    /// Returns whether the hook has failed in a process, or could not start.
+    pub fn has_gaps(&self) -> bool {
+        let marks = ["failed", "unobserved", "unobserved-announced"];
+        marks.iter().any(|mark| self.folder.join(mark).exists())
+    }
+
+    /// Reads the events of a run that has ended, and notes the state in which it has left its outside files.
+    pub fn finish(mut self) -> Observed {
+        let mut observed = self.read_new();
+        observed.settle_writable();
+
+        log(&self.outputs.join(WRITTEN), observed.of("made"));
+        log(&self.outputs.join(CHANGED), observed.of("written"));
+        observed.made = made(&self.outputs);
+        observed.has_gaps = self.has_gaps();
+        observed
+    }
+}
+
+impl Drop for Observer {
+    fn drop(&mut self) {
+        // A leftover only takes space.
+        drop(fs::remove_dir_all(&self.folder));
+    }
+}

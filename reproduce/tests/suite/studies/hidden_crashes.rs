@@ -1,0 +1,55 @@
+//! A run has failed if its Python process has, whatever its wrapper's exit status.
+
+use super::first_run::errors;
+use super::isolation::python;
+use super::{assert_contains, edit, page};
+use crate::own_programs::Folder;
+
+/// Creates a study whose method `b` runs `statement` after its first value. Standard error is discarded.
+fn wrapped(statement: &str, wrapper: &str) -> Folder {
+    let folder = python(&format!(
+        "print('loss', loss, flush=True)\nif method == 'b': {statement}"
+    ));
+    folder.write("launch.sh", &format!("exec 2>/dev/null\n{wrapper}"));
+    edit(&folder, "python3 train.py", "sh launch.sh");
+    folder
+}
+
+#[test]
+#[ignore = "needs Linux and Python"]
+fn a_wrapper_hides_no_failure() {
+    let nested = "python3 -c \"import os; os.system('python3 train.py $1')\"";
+    for (statement, wrapper, cause) in [
+        ("1 / 0", "python3 train.py $1 | cat", "status 1"),
+        ("1 / 0", "python3 train.py $1 & wait", "status 1"),
+        ("1 / 0", nested, "status 1"),
+        (
+            "raise SystemExit(3)",
+            "python3 train.py $1 || true",
+            "status 3",
+        ),
+        (
+            "os.kill(os.getpid(), 9)",
+            "python3 train.py $1; python3 -c 0",
+            "was killed",
+        ),
+    ] {
+        let messages = errors(&wrapped(statement, wrapper));
+        assert_contains(&messages, &[cause, "although the command succeeded"]);
+    }
+}
+
+#[test]
+#[ignore = "needs Python"]
+fn probes_helpers_and_handled_errors_are_no_failures() {
+    let wrapper = "python3 -c 'import absent' || true\npython3 -c 'import time; time.sleep(99)' &\n\
+        python3 train.py $1; kill $!";
+    for statement in [
+        "sys.exit()",
+        "os._exit(0)",
+        "os.execvp('true', ['true'])",
+        "os.fork() or sys.exit(1); os.wait()",
+    ] {
+        assert_contains(&page(&wrapped(statement, wrapper)), &["hold? Yes"]);
+    }
+}

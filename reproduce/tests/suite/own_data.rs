@@ -133,6 +133,37 @@ fn a_table_of_any_size_is_timed_instead_of_estimated() {
 }
 
 #[test]
+fn a_run_that_has_left_out_an_experiment_is_current() {
+    let world = World::new();
+    // Only a boundary with an intercept separates these classes.
+    let mut text = "age,score,group\n".to_owned();
+    for row in 1..=14 {
+        let group = if row > 11 { "old" } else { "young" };
+        writeln!(text, "{row},0.{},{group}", row * 7 % 10).expect("a string");
+    }
+    fs::write(world.path().join("people.csv"), text).expect("written");
+    world.succeed(
+        &[
+            &["run", "sgd-max-margin", "--data", "people.csv"],
+            &RUN[2..],
+        ]
+        .concat(),
+    );
+    let report = world
+        .path()
+        .join("scratch/smoke/variant-mine/sgd-max-margin");
+    let cells = fs::read_to_string(report.join("cells.csv")).expect("a report");
+    assert!(!cells.contains("\nreal-data,"), "{cells}");
+
+    let output = world.run(&["export", "mine", "tables"]);
+    let errors = String::from_utf8_lossy(&output.stderr);
+    assert!(
+        output.status.success() && !errors.contains("outdated"),
+        "{errors}"
+    );
+}
+
+#[test]
 fn a_bad_table_is_refused_before_anything_runs() {
     let world = World::new();
     let refused = |data: &str| world.fail(2, &[&RUN[..], &["--data", data]].concat());

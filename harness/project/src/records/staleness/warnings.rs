@@ -5,7 +5,6 @@ use std::path::Path;
 use anyhow::Result;
 use harness_core::Size;
 use harness_report::{CellRow, Provenance, Report, is_same_file};
-use harness_scheduler::Work;
 
 use super::change::Change;
 use super::compare::changes;
@@ -17,7 +16,7 @@ use crate::publish::committed::committed_folder;
 use crate::publish::inputs::{Inputs, with_digest};
 use crate::publish::latest;
 use crate::run::request::RunRequest;
-use crate::run::request::selection::select;
+use crate::run::request::selection::{Selected, select};
 use crate::run::variant::{self, named};
 use crate::workspace::Project;
 use crate::workspace::layout::COMMITTED;
@@ -111,8 +110,14 @@ fn warn_of_opened_variant(project: &Project, request: &RunRequest, opened: Optio
         if folder.ends_with(slug)
             && let Ok(report) = Report::read(&folder)
         {
-            let work = selected.work(selection.root_seed);
-            warn_of_variant(project, request, work, &folder, &report.cells);
+            warn_of_variant(
+                project,
+                request,
+                selected,
+                selection.root_seed,
+                &folder,
+                &report.cells,
+            );
         }
     }
 }
@@ -122,12 +127,14 @@ fn warn_of_opened_variant(project: &Project, request: &RunRequest, opened: Optio
 pub(crate) fn warn_of_variant(
     project: &Project,
     request: &RunRequest,
-    work: Work<'_>,
+    selected: &Selected,
+    root_seed: u64,
     folder: &Path,
     rows: &[CellRow],
 ) {
-    let slug = work.paper.slug;
-    let changes = variant_changes(project, request, work, folder, rows).unwrap_or_default();
+    let slug = selected.paper.slug;
+    let changes =
+        variant_changes(project, request, selected, root_seed, folder, rows).unwrap_or_default();
     if changes.is_empty() {
         return;
     }
@@ -150,11 +157,12 @@ pub(crate) fn warn_of_variant(
 fn variant_changes(
     project: &Project,
     request: &RunRequest,
-    work: Work<'_>,
+    selected: &Selected,
+    root_seed: u64,
     folder: &Path,
     rows: &[CellRow],
 ) -> Result<Vec<Change>> {
-    let slug = work.paper.slug;
+    let slug = selected.paper.slug;
     let recorded = Inputs::of_variant(folder).unwrap_or_default();
     let current = Inputs {
         code: project.source_digest(slug),
@@ -164,7 +172,7 @@ fn variant_changes(
             .cloned()
             .filter_map(with_digest)
             .collect(),
-        manifest: work.paper.manifest.to_owned(),
+        manifest: selected.paper.manifest.to_owned(),
         ..Inputs::default()
     };
 
@@ -185,5 +193,9 @@ fn variant_changes(
     let store = project.store();
     let datasets = own_data::converted(project, &store, request, |_| ())?;
     let engine = project.engine(&store, datasets)?;
+    // A new run would leave out the same experiments.
+    let mut selected = selected.clone();
+    variant::refusal::leave_out_refused(&mut selected, request, &engine)?;
+    let work = selected.work(root_seed);
     Ok(cached_runs::of_cells(project, engine, work, &recorded, rows)?.unwrap_or(changes))
 }

@@ -82,8 +82,14 @@ impl StoredRun {
 
         if matches!(run.definition, Definition::Current) {
             let rows: Vec<CellRow> = run.runs.runs().iter().map(CellRow::of).collect();
-            let work = run.selected.work(run.root_seed);
-            warn_of_variant(project, request, work, &folder, &rows);
+            warn_of_variant(
+                project,
+                request,
+                &run.selected,
+                run.root_seed,
+                &folder,
+                &rows,
+            );
         }
         Ok(run)
     }

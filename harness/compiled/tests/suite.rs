@@ -91,7 +91,11 @@ impl Checkout {
 
     /// Runs `just test` after a shell command, and returns whether it passed and whether it compiled anything.
     fn test_after(&self, change: &str) -> (bool, bool) {
-        let output = self.shell(&format!("{change} && bash .ci/test -p toy --lib"));
+        self.test_with(change, "-p toy --lib")
+    }
+
+    fn test_with(&self, change: &str, options: &str) -> (bool, bool) {
+        let output = self.shell(&format!("{change} && bash .ci/test {options}"));
         let errors = String::from_utf8_lossy(&output.stderr);
         assert!(errors.contains("Running"), "{errors}");
         (output.status.success(), errors.contains("Compiling"))
@@ -145,6 +149,49 @@ fn the_test_recipe_runs_the_text_on_disk() {
         assert_eq!(checkout.test_after(&change), (passes, true), "{change}");
         assert_eq!(checkout.test_after("true"), (passes, false), "{change}");
     }
+}
+
+#[test]
+fn the_test_recipe_finds_every_kind_of_build() {
+    let dynamic = r#"printf '[lib]\ncrate-type = ["cdylib", "rlib"]\n' >>toy/Cargo.toml"#;
+    let new_layout = "export RUSTC_BOOTSTRAP=1 CARGO_UNSTABLE_BUILD_DIR_NEW_LAYOUT=true";
+    for (setup, environment, option) in [
+        (dynamic, "true", ""),
+        (
+            "true",
+            "unset CARGO_BUILD_BUILD_DIR",
+            "--target-dir elsewhere",
+        ),
+        ("true", new_layout, ""),
+    ] {
+        let folder = tempdir().unwrap();
+        let checkout = Checkout::new(folder.path(), "a checkout", "right");
+        let test = "#[test]\nfn linked() { assert_eq!(toy::VALUE, \"right\"); }";
+        checkout.write_old("toy/tests/linked.rs", test);
+        checkout.write_old("wrong.txt", "wrong");
+        let options = format!("-p toy --test linked {option}");
+        let test =
+            |change: &str| checkout.test_with(&format!("{environment} && {change}"), &options);
+
+        assert_eq!(test(setup), (true, true));
+        assert_eq!(test("true"), (true, false));
+        let change = format!("mv wrong.txt {VALUE}");
+        assert_eq!(test(&change), (false, true), "{setup} {environment}");
+    }
+}
+
+#[test]
+fn a_build_without_lists_of_sources_is_refused() {
+    let folder = tempdir().unwrap();
+    let checkout = Checkout::new(folder.path(), "checkout", "right");
+    let output = checkout.shell(
+        "cargo build -p toy && find .. -name '*.d' -delete && bash harness/compiled/discard-outdated",
+    );
+    let errors = String::from_utf8_lossy(&output.stderr);
+    assert!(
+        !output.status.success() && errors.contains("old code could run"),
+        "{errors}"
+    );
 }
 
 #[test]

@@ -11,11 +11,11 @@ from pathlib import Path
 from typing import Any, Callable
 
 from _race.classes import ClassFactory
-from _race.data_files import ReadLog, file_digest
 from _race.errors import EntryError, Subject, fail, is_numerical
 from _race.frames import GRADIENT, MESSAGE, receive, send
 from _race.loading import load_method, split_class
 from _race.ranges import settings_of
+from _race.sources import file_digest
 from _race.stepping import optimise
 from _race.workload import Options
 
@@ -31,7 +31,6 @@ def load_entry(header: dict[str, Any]) -> Any:
         fail(
             f"{path}: a compiled entry cannot train a PyTorch model; race it without `--problem`, or write it in Python"
         )
-    ReadLog.ignored = header["files"]
     for file, expected in header["files"].items():
         if not Path(file).is_file() or file_digest(file) != expected:
             fail(f"{file}: the file changed during the race; run the command again")

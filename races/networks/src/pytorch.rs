@@ -68,6 +68,9 @@ pub(crate) fn train(
     }
 
     let mut session = workload.begin_with(PROTOCOL, &header, settings.values(), &[], check_stop)?;
+    if let Some(Method::Entry(entry)) = method {
+        session.host(entry);
+    }
     loop {
         let frame = session.receive(&[Kind::Gradient, Kind::Message])?;
         if frame.kind == Kind::Message {

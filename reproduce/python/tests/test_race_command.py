@@ -217,6 +217,28 @@ def test_divergence_scores_zero_and_printing_is_harmless() -> None:
     assert "diverges diverged in 8 of 8 runs, which score 0." in result["warnings"]
 
 
+@pytest.mark.skipif(sys.platform != "linux", reason="only Linux shows what compiled code opens")
+@pytest.mark.parametrize("place", ["on import", "in a run"])
+def test_a_file_that_compiled_code_reads_is_an_input_even_if_the_probe_sees_no_change(place):
+    source = """
+        import ctypes
+        def read(c=ctypes.CDLL(None)):
+            c.close(c.open(b"../" + FOLDER + b"/table.bin", 0))
+        def method(problem):
+            IN_RUN
+            return problem.start - 0.001 * problem.gradient(problem.start)[1]
+    """.replace("FOLDER", repr(os.fsencode(Path.cwd().name)))
+    source = textwrap.dedent(source).replace("IN_RUN", "read()" if place == "in a run" else "pass")
+    write("mine.py", source + ("read()" if place == "on import" else ""))
+
+    def ran(name, text):
+        write(name, text, "")
+        return race("mine.py")["cells"]["ran"]
+
+    assert ran("table.bin", "1") >= 8
+    assert [ran("notes.txt", ""), ran("table.bin", "22"), ran("table.bin", "22"), ran("table.bin", "1")] == [0, 8, 0, 0]
+
+
 @FRESH
 def test_editing_an_imported_module_or_a_data_file_reruns_only_the_entry() -> None:
     write("step.txt", "0.001", "")

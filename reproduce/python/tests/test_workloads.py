@@ -102,6 +102,28 @@ def test_finished_trials_survive_a_crash_until_the_cache_is_cleaned(torch, fast_
     assert not Path("store/trials").exists()
 
 
+def test_a_methods_own_files_outdate_no_baseline(torch, fast_start):
+    source = """
+        def model(build=model):
+            open("scale.txt").close()
+            return build()
+    """
+    Path("mine.py").write_text(
+        "import torch\nopen('notes.txt').close()\n"
+        "def optimizer(model, steps):\n    return torch.optim.SGD(model.parameters(), 0.01)\n"
+    )
+    arguments = ["mine.py", *problem(source), "--baselines=adamw", "--no-speedups"]
+
+    def cached(name, text):
+        Path(name).write_text(text)
+        return race(*arguments)["cells"]["cached"]
+
+    Path("scale.txt").write_text("1")
+    assert cached("notes.txt", "1") == 0
+    assert 0 < cached("notes.txt", "22") < cached("other.txt", "")
+    assert cached("scale.txt", "22") == 0
+
+
 def test_a_time_budget_leaves_out_the_speedups_and_the_slowest_baseline(torch, fast_start):
     source = """
         import time

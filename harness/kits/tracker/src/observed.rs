@@ -117,10 +117,16 @@ impl Observed {
 
     /// Returns whether an outside file has been opened for writing.
     pub fn has_written(&self, file: &Path) -> bool {
-        ["made", "written"]
-            .into_iter()
-            .filter_map(|kind| self.events.get(kind))
-            .any(|paths| paths.contains(file))
+        self.has_made(file) || self.contains("written", file)
+    }
+
+    /// Returns whether an outside file has been created, replaced or removed.
+    pub fn has_made(&self, file: &Path) -> bool {
+        self.contains("made", file)
+    }
+
+    fn contains(&self, kind: &str, path: &Path) -> bool {
+        self.events.get(kind).is_some_and(|it| it.contains(path))
     }
 
     /// Counts the files that compiled code has opened for reading and writing as written, if they have changed since.

@@ -14,9 +14,11 @@ from . import ARGUMENTS
 from .frames import ERROR, leave, send
 
 ROLE, FILE = ARGUMENTS
+# The folder of the hook that tracks what the user's code reads. It wraps functions such as `open`.
+HOOK = os.environ.get("REPRODUCE_HOOK", os.devnull)
 LIBRARIES = tuple(
     os.path.join(os.path.realpath(folder), "")
-    for folder in (sysconfig.get_path("stdlib"), site.getusersitepackages(), *site.getsitepackages())
+    for folder in (sysconfig.get_path("stdlib"), site.getusersitepackages(), *site.getsitepackages(), HOOK)
 )
 SYSTEM = ("/proc/", "/sys/", "/etc/", "/usr/share/", "/private/etc/", "/System/", "/Library/")
 
@@ -55,7 +57,7 @@ def fail(message: str) -> NoReturn:
 
 def describe(error: BaseException, context: str = "") -> str:
     """Returns one message that starts with the user's file and line."""
-    frames = [frame for frame in traceback.extract_tb(error.__traceback__) if not frame.filename.startswith("<")]
+    frames = [it for it in traceback.extract_tb(error.__traceback__) if not it.filename.startswith(("<", HOOK))]
     own = [frame for frame in frames if is_local(frame.filename)]
     # A notebook's cells are not files.
     own = own or [frame for frame in frames if frame.filename == FILE or not frame.filename.startswith(LIBRARIES)]

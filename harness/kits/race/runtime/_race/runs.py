@@ -21,14 +21,13 @@ from typing import IO, Any, Callable, NoReturn
 import numpy as np
 
 from . import install_module
-from .data_files import OpenedFiles, ReadLog
 from .declaring import declare
 from .errors import FILE, ROLE, EntryError, Subject, describe, fail, is_numerical, last_location, report
 from .frames import ERROR, EXIT, HELLO, RunEnded, State, connection, leave, receive, retire, send
 from .loading import load, reload
 from .ranges import choice_name, is_outside_ranges, settings_of
 from .seeding import has_device, replace_entropy, seed_globals
-from .sources import describe_sources
+from .sources import describe_sources, start_tracking
 from .workers import support_spawning
 
 # Libraries keep caches and threads for every execution of a file, so a process does not live for ever.
@@ -45,7 +44,6 @@ def run(module: Any, protocol: Any, header: dict[str, Any]) -> None:
     Subject.file, Subject.settings = FILE, settings
     seed_globals(header["seed"] + header.get("node", 0))
     State.replies = 0
-    ReadLog.start(header.get("read_log"))
     try:
         protocol.run(module, header, settings, data if ROLE == "method" else values)
     except RunEnded:
@@ -109,13 +107,12 @@ def run_forked(perform: Callable[[], None], dump: IO[str]) -> float:
 
 
 def serve(dump: IO[str]) -> NoReturn:
-    opened = OpenedFiles()
+    start_tracking()
     thresholds = gc.get_threshold()
     gc.set_threshold(IMPORT_GC_THRESHOLD)
     module = load()
     gc.set_threshold(*thresholds)
-    declaration = {**declare(module), **describe_sources(opened.finish())}
-    declaration["has_created_files"] = any(map(os.path.isfile, opened.created))
+    declaration = {**declare(module), **describe_sources()}
     if ROLE == "problem":
         support_spawning()
     send(HELLO, 0, json.dumps(declaration).encode())

@@ -1,4 +1,4 @@
-"""Finds the files, packages and environment variables that a user's program depends on."""
+"""Finds the modules and packages of a user's program, and starts to track its other inputs."""
 
 from __future__ import annotations
 
@@ -11,14 +11,17 @@ import sys
 from pathlib import Path
 from typing import Any
 
-from .data_files import file_digest
-from .errors import is_local
+from .errors import HOOK, is_local
 
-ENVIRONMENT = dict(os.environ)
-VARIABLE = re.compile(rb"""(?:environ(?:\.get)?\s*[\[(]|getenv\s*\()\s*["'](\w+)""")
-# These differ between the jobs of one race on a cluster.
-PER_JOB = re.compile(r"SLURM\w*|\w*VISIBLE_DEVICES|HOSTNAME|TMPDIR|PWD")
 PACKAGE_FOLDER = re.compile(r"(.*/(?:site|dist)-packages)/([^/.]+)")
+
+
+def start_tracking() -> None:
+    """Installs the hook of `kit-tracker`, also for the Python processes that this one starts."""
+    sys.path.insert(0, HOOK)
+    importlib.import_module("_reproduce_observer")
+    sys.path.remove(HOOK)
+    os.environ["PYTHONPATH"] = os.pathsep.join(filter(None, [HOOK, os.environ.get("PYTHONPATH")]))
 
 
 def import_deferred() -> None:
@@ -62,15 +65,15 @@ def digest(data: bytes) -> str:
     return hashlib.sha256(data).hexdigest()
 
 
-def describe_sources(data_files: set[str]) -> dict[str, Any]:
-    """Returns the versions of Python and the imported packages, and a digest of all that is tracked."""
+def file_digest(path: str) -> str:
+    return digest(Path(path).read_bytes())
+
+
+def describe_sources() -> dict[str, Any]:
+    """Returns the versions of Python and the imported packages, and a digest of those and of the local modules."""
     versions = {"python": sys.version.split()[0]}
-    local = {path: Path(path).read_bytes() for path in local_modules().values()}
-    files = {os.path.abspath(path): file_digest(path) for path in (*local, *data_files)}
+    files = {os.path.abspath(path): file_digest(path) for path in local_modules().values()}
     digests = list(files.values())
-    for name in {name.decode() for source in local.values() for name in VARIABLE.findall(source)}:
-        if not PER_JOB.fullmatch(name):
-            digests.append(digest(ascii((name, ENVIRONMENT.get(name))).encode()))
     for name, path in module_files().items():
         installed = PACKAGE_FOLDER.match(path)
         if installed and "." not in name and not name.startswith("_"):

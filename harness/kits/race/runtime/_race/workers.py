@@ -8,31 +8,28 @@ import types
 from typing import Any
 
 from . import SOURCES
-from .data_files import ReadLog
 from .errors import FILE, ROLE
 from .loading import execute
 from .seeding import replace_entropy
 
-START = "\nsys.path[:] = path; install(*runtime); sys.modules['_race.workers'].start(log)"
+START = "\nsys.path[:] = path; install(*runtime); sys.modules['_race.workers'].start()"
 
 
 class WorkerStart:
     """Installs the runtime and calls `start` when a new process unpickles it."""
 
     def __reduce__(self) -> tuple[Any, ...]:
-        log = ReadLog.current and ReadLog.current.path
-        variables = {"__name__": "_race", "path": sys.path, "runtime": (SOURCES, ROLE, FILE), "log": log}
+        variables = {"__name__": "_race", "path": sys.path, "runtime": (SOURCES, ROLE, FILE)}
         return exec, (SOURCES["__init__"] + START, variables)
 
 
-def start(log: str | None) -> None:
+def start() -> None:
     """Imports the user's file, as `multiprocessing` does with a script, and with the parent's seeds."""
     sys.dont_write_bytecode = True
     sys.argv = [FILE]
     replace_entropy()
     execute(FILE, "__entry__")
     pickle_by_value()
-    ReadLog.start(log)
 
 
 def pickle_by_value() -> None:

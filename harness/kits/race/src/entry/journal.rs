@@ -1,7 +1,6 @@
 //! Storage and display for single runs on a user's problem, which may take hours each.
 
 use std::fmt::Debug;
-use std::path::PathBuf;
 use std::sync::Arc;
 
 use super::{Entry, lock};
@@ -16,9 +15,6 @@ pub trait Journal: Debug + Send + Sync {
 
     /// Shows a line of progress.
     fn show(&self, line: String);
-
-    /// Returns the file to which the problem's processes append the data files that they read.
-    fn read_log(&self) -> Option<PathBuf>;
 }
 
 impl Entry {

@@ -8,6 +8,7 @@
 //! Messages are [`Frame`]s. Each race sends the Python side of its [`Protocol`] with a header of its own.
 
 mod frame;
+mod inputs;
 mod journal;
 mod launch;
 mod probe;
@@ -26,6 +27,7 @@ use harness_cell::CellError;
 use serde::{Deserialize, Serialize};
 
 pub use self::frame::{Frame, Kind, MAX_PAYLOAD};
+use self::inputs::{Import, RunInputs};
 pub use self::journal::Journal;
 pub use self::launch::Launch;
 pub use self::probe::Probe;
@@ -69,12 +71,10 @@ pub struct Traits {
     pub has_open_range: bool,
     /// A remark for the report, such as which settings of a class are tuned; may be empty.
     pub note: String,
-    /// The SHA-256 digests of its local files, by path. A workload that loads the entry checks them.
+    /// The SHA-256 digests of its local modules, by path. A workload that loads the entry checks them.
     pub files: BTreeMap<String, String>,
     /// The installed modules that it imports. A workload imports them once for all its runs.
     pub imports: Vec<String>,
-    /// Whether its import created files, which the next import may read.
-    pub has_created_files: bool,
     /// Whether the workload defines its current recipe.
     pub has_recipe: bool,
     /// The name of the workload's metric, which ranks the methods in place of its loss.
@@ -90,6 +90,8 @@ pub struct Entry {
     launch: Launch,
     declaration: Declaration,
     traits: Traits,
+    import: Arc<Import>,
+    run_inputs: Mutex<RunInputs>,
     idle: Mutex<Vec<Process>>,
     /// The first failure. Later cells fail with it at once, so a hang costs only one timeout.
     failure: OnceLock<String>,
@@ -109,7 +111,7 @@ impl Entry {
     pub fn load(launch: Launch) -> Result<Arc<Self>, String> {
         let start = || Process::start(&launch, &|| Ok(())).map_err(|error| error.to_string());
         let (mut process, mut declaration, mut traits) = start()?;
-        if traits.has_created_files {
+        if process.import.has_created_files() {
             // Every later import sees those files, so the declaration must cover them.
             drop(process);
             (process, declaration, traits) = start()?;
@@ -135,6 +137,7 @@ impl Entry {
             launch,
             declaration,
             traits,
+            Arc::clone(&process.import),
             vec![process],
             "",
         ))
@@ -149,6 +152,7 @@ impl Entry {
             self.launch.clone(),
             self.declaration.clone(),
             self.traits.clone(),
+            Arc::clone(&self.import),
             idle,
             fingerprint,
         )
@@ -158,6 +162,7 @@ impl Entry {
         launch: Launch,
         declaration: Declaration,
         traits: Traits,
+        import: Arc<Import>,
         idle: Vec<Process>,
         fingerprint: &str,
     ) -> Arc<Self> {
@@ -173,6 +178,8 @@ impl Entry {
             launch,
             declaration,
             traits,
+            import,
+            run_inputs: Mutex::default(),
             idle: Mutex::new(idle),
             failure: OnceLock::new(),
             has_changed: AtomicBool::new(false),

@@ -4,12 +4,15 @@ use std::io::{self, ErrorKind};
 use std::os::fd::OwnedFd;
 use std::os::unix::net::UnixStream;
 use std::path::Path;
+use std::sync::Arc;
 use std::time::Duration;
 
 use harness_cell::CellError;
 use kit_process::{Group, cannot_start, prepared as reproducible_command, without_spawning};
+use kit_tracker::{Observed, Observer};
 
 use super::frame::{Channel, Kind};
+use super::inputs::Import;
 use super::{Declaration, Launch, Traits};
 
 /// The interval at which a waiting cell checks for an interruption.
@@ -24,10 +27,6 @@ const MODULES: &[(&str, &str)] = &[
     ("frames", include_str!("../../runtime/_race/frames.py")),
     ("errors", include_str!("../../runtime/_race/errors.py")),
     ("seeding", include_str!("../../runtime/_race/seeding.py")),
-    (
-        "data_files",
-        include_str!("../../runtime/_race/data_files.py"),
-    ),
     ("sources", include_str!("../../runtime/_race/sources.py")),
     ("problems", include_str!("../../runtime/_race/problems.py")),
     (
@@ -78,6 +77,11 @@ fn socket_pair(write_timeout: Duration) -> io::Result<(UnixStream, OwnedFd)> {
 pub(super) struct Process {
     pub(super) channel: Channel<UnixStream>,
     group: Group,
+    /// `None` for a compiled entry.
+    observer: Option<Observer>,
+    pub(super) import: Arc<Import>,
+    /// What its runs have observed, until an entry's ledger takes it.
+    pub(super) pending: Observed,
 }
 
 impl Process {
@@ -98,14 +102,23 @@ impl Process {
         process.receive(launch, launch.start_timeout(), check_stop)?;
         let frame = process.channel.frame();
         if frame.kind == Kind::Hello
-            && let Ok(declaration) = serde_json::from_slice(frame.payload)
+            && let Ok(mut declaration) = serde_json::from_slice(frame.payload)
         {
             let traits = serde_json::from_slice(frame.payload).unwrap_or_default();
+            process.import = Arc::new(Import::new(process.new_events(), &mut declaration, &traits));
             return Ok((process, declaration, traits));
         }
         Err(failed(
             "not an entry; expected a Python file, or a program that calls `serve`".into(),
         ))
+    }
+
+    /// Returns what the program has observed since the last call.
+    pub(super) fn new_events(&mut self) -> Observed {
+        self.observer
+            .as_mut()
+            .map(Observer::read_new)
+            .unwrap_or_default()
     }
 
     fn spawn(launch: &Launch) -> Result<Self, String> {
@@ -126,7 +139,16 @@ impl Process {
         };
         let program = [program.to_string_lossy().into_owned()];
         let mut command = reproducible_command(&program, here);
+        let mut observer = None;
         if launch.is_python() {
+            let hook = here
+                .canonicalize()
+                .and_then(|here| Observer::in_place(&here));
+            let hook = hook.map_err(|error| {
+                format!("cannot make a temporary folder ({error}); set `TMPDIR` to another")
+            })?;
+            command.env("REPRODUCE_HOOK", observer.insert(hook).folder());
+
             let role = if launch.is_problem {
                 "problem"
             } else {
@@ -150,6 +172,9 @@ impl Process {
         Ok(Self {
             channel: Channel::new(ours),
             group,
+            observer,
+            import: Arc::default(),
+            pending: Observed::default(),
         })
     }
 

@@ -1,6 +1,7 @@
 //! The race's side of one run of an entry.
 
 use std::io;
+use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
@@ -8,6 +9,7 @@ use harness_cell::CellError;
 use serde::{Deserialize, Serialize};
 
 use super::frame::{Frame, Kind};
+use super::inputs::Import;
 use super::probe::ProbedSession;
 use super::process::{CheckStop, Process};
 use super::{Entry, Protocol, lock};
@@ -61,8 +63,6 @@ struct RunFrame<'a, H> {
     #[serde(flatten)]
     header: &'a H,
     protocol: Option<Protocol>,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    read_log: Option<&'a str>,
 }
 
 /// One run of an entry, whose global variables have seen no other run.
@@ -74,6 +74,8 @@ pub struct Session<'a> {
     /// The time limit for the next frame.
     timeout: Duration,
     probe: Option<ProbedSession>,
+    /// The import of another entry that this run repeats.
+    guest: Option<Arc<Import>>,
 }
 
 impl Entry {
@@ -135,17 +137,12 @@ impl Entry {
                 self.launch.timeout
             },
             probe: probe.map(ProbedSession::begin),
+            guest: None,
         };
 
         let protocol = self.launch.is_python().then_some(protocol);
-        let read_log = self.journal().and_then(|journal| journal.read_log());
-        let read_log = read_log.as_ref().and_then(|path| path.to_str());
-        let json = serde_json::to_vec(&RunFrame {
-            header,
-            protocol,
-            read_log,
-        })
-        .expect("a struct of plain data");
+        let json =
+            serde_json::to_vec(&RunFrame { header, protocol }).expect("a struct of plain data");
 
         session.send(Kind::Run, 0.0, &json)?;
         session.send_values(Kind::Values, 0.0, settings)?;
@@ -185,6 +182,22 @@ impl Entry {
 }
 
 impl Session<'_> {
+    /// Declares that the run imports another entry. That entry's id covers what its import reads, so a change there
+    /// outdates no other run.
+    pub fn host(&mut self, guest: &Entry) {
+        self.guest = Some(Arc::clone(&guest.import));
+    }
+
+    /// Records what the run has read so far.
+    fn record_inputs(&self, process: &mut Process) {
+        let mut observed = process.new_events();
+        for import in self.guest.iter().chain([&process.import]) {
+            observed.subtract(&import.observed);
+        }
+        process.pending.merge(observed);
+        self.entry.record_inputs(&mut process.pending);
+    }
+
     /// Sends raw bytes.
     ///
     /// # Errors
@@ -290,6 +303,7 @@ impl Drop for Session<'_> {
                 Ok(Ok(()))
             )
             && process.channel.frame().kind == Kind::Exit;
+        self.record_inputs(&mut process);
         if !has_ended {
             return;
         }

@@ -374,8 +374,7 @@ fn check_problem(race: &LoadedPaper, problem: &Entry, request: &RunRequest) -> R
 /// report loads no entry.
 fn record_files(entrants: &mut Entrants, entry: &Entry) {
     let current = std::env::current_dir().unwrap_or_default();
-    let imported = entry.traits().files.keys().map(Path::new);
-    for path in imported.chain([entry.file()]) {
+    for path in entry.imported_files().chain([entry.file()]) {
         // A report names no folder of this machine.
         if let Ok(relative) = current.join(path).strip_prefix(&current) {
             let digest = with_digest(relative.display().to_string());

@@ -16,7 +16,7 @@ use kit_race::problem::inspect;
 
 use crate::error::usage_error;
 use crate::optional::own_data;
-use crate::optional::race::entries::journal::{RunCache, has_stale_data};
+use crate::optional::race::entries::journal::{RunCache, with_current_id};
 use crate::optional::race::entries::warn;
 use crate::run::request::RunRequest;
 use crate::run::request::selection::{Selected, select};
@@ -53,13 +53,7 @@ pub(super) fn problem(
         entrants.skips_speedups = inspection.has_fixed_length;
     }
 
-    // Only its runs show which files a problem reads. It takes the first id whose runs saw today's files.
-    let mut fingerprint = inspection.fingerprint;
-    entry = entry.with_fingerprint(&fingerprint);
-    while has_stale_data(project, entry.id()) {
-        fingerprint = blake3::hash(fingerprint.as_bytes()).to_string();
-        entry = entry.with_fingerprint(&fingerprint);
-    }
+    let (entry, fingerprint) = with_current_id(project, &entry, inspection.fingerprint);
 
     let cost = Cost {
         fixed: inspection.other_seconds,
@@ -183,8 +177,8 @@ impl<'a> Prober<'a> {
                 return usage_error(failure);
             }
 
-            entrant.fingerprint = probe.fingerprint();
-            *entry = entry.with_fingerprint(&entrant.fingerprint);
+            (*entry, entrant.fingerprint) =
+                with_current_id(self.project, entry, probe.fingerprint());
             entry.id().clone_into(&mut entrant.id);
 
             let (duration, frames) = probe.longest_run();

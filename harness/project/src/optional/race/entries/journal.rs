@@ -1,7 +1,6 @@
-//! The folder `trials/PROBLEM` of a store: the single runs on a user's problem, and the data files that they read.
+//! The folder `trials/ID` of a store: the single runs on a user's problem, and the inputs of an entry's runs.
 
 use std::fs;
-use std::os::unix::fs::MetadataExt as _;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Once, mpsc};
 
@@ -9,14 +8,14 @@ use harness_report::{ReportError, write_atomically};
 use harness_scheduler::{Plan, Progress};
 use kit_race::entry::Journal;
 use kit_race::{Entry, names};
-use serde::Deserialize;
-use sha2::{Digest as _, Sha256};
 
 use crate::workspace::Project;
 use crate::workspace::observer::Purpose;
 
 const FOLDER: &str = "trials";
-const READ_LOG: &str = "files.jsonl";
+const LEDGER: &str = "inputs.ledger";
+/// The ledger of version 0.14 and earlier ones.
+const FORMER_LEDGER: &str = "files.jsonl";
 const EXTENSION: &str = "run";
 
 /// Texts by key, for one problem and one version of a race's sources.
@@ -91,16 +90,9 @@ impl Journal for StoreJournal {
     fn show(&self, line: String) {
         drop(self.lines.send(line));
     }
-
-    fn read_log(&self) -> Option<PathBuf> {
-        self.cache.sources.as_ref()?;
-        // A failure shows when the problem writes to the list.
-        drop(fs::create_dir_all(&self.cache.folder));
-        std::path::absolute(self.cache.folder.join(READ_LOG)).ok()
-    }
 }
 
-/// Calls `execute` while the plan's problem, if it is a user's, stores and shows its runs.
+/// Calls `execute` while users' entries record their inputs, and the plan's problem stores and shows its runs.
 pub(crate) fn with_journal<T>(
     project: &Project,
     plan: &Plan<'_>,
@@ -112,6 +104,9 @@ pub(crate) fn with_journal<T>(
         return execute();
     }
     let cell = plan.jobs().first().map(|job| &job.cell);
+    if cell.is_some_and(|cell| project.config.facts.of_paper(&cell.paper).is_some()) {
+        Entry::track_all(|id| ledger(project, id));
+    }
     let problem = cell.and_then(|cell| Entry::find(cell.axes.get("problem")?.as_text()?));
     let Some((cell, problem)) = cell.zip(problem) else {
         return execute();
@@ -131,49 +126,23 @@ pub(crate) fn with_journal<T>(
     })
 }
 
-/// A data file as a run read it. Each line of the list has these fields in this order.
-#[derive(Deserialize)]
-struct DataFile {
-    path: PathBuf,
-    size: u64,
-    modified_nanoseconds: i128,
-    /// Its SHA-256 digest; empty for a large file.
-    digest: String,
+fn ledger(project: &Project, id: &str) -> PathBuf {
+    project.store().join(FOLDER).join(id).join(LEDGER)
 }
 
-impl DataFile {
-    fn is_current(&self) -> bool {
-        let Ok(now) = fs::metadata(&self.path) else {
-            return false;
-        };
-        let modified = i128::from(now.mtime()) * 1_000_000_000 + i128::from(now.mtime_nsec());
-        now.len() == self.size && (modified == self.modified_nanoseconds || self.has_same_digest())
+/// Gives an entry the first id whose runs saw today's files and variables, which only its runs can show. Returns the
+/// fingerprint in that id too.
+pub(crate) fn with_current_id(
+    project: &Project,
+    entry: &Entry,
+    mut fingerprint: String,
+) -> (Arc<Entry>, String) {
+    let mut entry = entry.with_fingerprint(&fingerprint);
+    while Entry::has_changed_inputs(&ledger(project, entry.id())) {
+        fingerprint = blake3::hash(fingerprint.as_bytes()).to_string();
+        entry = entry.with_fingerprint(&fingerprint);
     }
-
-    fn has_same_digest(&self) -> bool {
-        if self.digest.is_empty() {
-            return false;
-        }
-        let Ok(bytes) = fs::read(&self.path) else {
-            return false;
-        };
-
-        let expected = self.digest.chars().filter_map(|digit| digit.to_digit(16));
-        Sha256::digest(bytes)
-            .into_iter()
-            .flat_map(|byte| [byte >> 4, byte & 15])
-            .map(u32::from)
-            .eq(expected)
-    }
-}
-
-/// Returns whether a data file has changed since a run on this problem read it. `data_files.py` writes the list.
-pub(crate) fn has_stale_data(project: &Project, problem: &str) -> bool {
-    let log =
-        fs::read(project.store().join(FOLDER).join(problem).join(READ_LOG)).unwrap_or_default();
-    log.split(|byte| *byte == b'\n')
-        .filter_map(|line| serde_json::from_slice::<DataFile>(line).ok())
-        .any(|file| !file.is_current())
+    (entry, fingerprint)
 }
 
 /// Removes the journals of the chosen races from a store, and no other files. Leftovers are harmless.
@@ -190,9 +159,11 @@ pub(crate) fn remove(store: &Path, is_chosen: impl Fn(&str) -> bool) {
                     drop(fs::remove_file(entry.path()));
                 }
             }
-            // The list of data files belongs to no single race.
+            // The ledger belongs to no single race.
             if is_chosen("") {
-                drop(fs::remove_file(problem.path().join(READ_LOG)));
+                for name in [LEDGER, FORMER_LEDGER] {
+                    drop(fs::remove_file(problem.path().join(name)));
+                }
             }
             drop(fs::remove_dir(problem.path()));
         }

@@ -48,3 +48,4 @@ pub use replay::{Misuse, ReplayError, ReplayOptions, Replays};
 pub use sizes::folder_size;
 pub use store::{Cleaned, Damage, Identity, Merged, Store, Stored, dead_link};
 pub use worker::Program;
+pub use worker::inputs::remove_ledgers;

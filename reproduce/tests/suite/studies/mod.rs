@@ -3,12 +3,14 @@
 mod agreement;
 mod audit;
 mod cleaning;
+mod compiled_code;
 mod data;
 mod doubts;
 mod editing;
 mod failed_runs;
 mod files;
 mod first_run;
+mod hidden_crashes;
 mod isolation;
 mod json;
 mod names;

@@ -5,7 +5,6 @@ use std::path::Path;
 use anyhow::Result;
 use harness_core::Size;
 use harness_report::{CellRow, Provenance, Report, is_same_file};
-use harness_scheduler::Work;
 
 use super::change::Change;
 use super::compare::changes;
@@ -17,12 +16,17 @@ use crate::publish::committed::committed_folder;
 use crate::publish::inputs::{Inputs, with_digest};
 use crate::publish::latest;
 use crate::run::request::RunRequest;
-use crate::run::request::selection::select;
+use crate::run::request::selection::{Selected, select};
 use crate::run::variant::{self, named};
 use crate::workspace::layout::COMMITTED;
 use crate::workspace::{Project, typed_paths};
 
 impl Project {
+    /// Returns whether a run has used a worker's cached results without being able to repeat them.
+    pub fn has_unchecked_results(&self) -> bool {
+        self.papers.programs().iter().any(|it| it.is_unchecked())
+    }
+
     /// Warns of the stale reports of the named papers, or else of all workers and studies. Checking all Rust papers
     /// would run their smoke cells, which takes longer than the commands that call this.
     pub fn warn_if_stale(&self, slugs: &[String]) {
@@ -106,8 +110,14 @@ fn warn_of_opened_variant(project: &Project, request: &RunRequest, opened: Optio
         if folder.ends_with(slug)
             && let Ok(report) = Report::read(&folder)
         {
-            let work = selected.work(selection.root_seed);
-            warn_of_variant(project, request, work, &folder, &report.cells);
+            warn_of_variant(
+                project,
+                request,
+                selected,
+                selection.root_seed,
+                &folder,
+                &report.cells,
+            );
         }
     }
 }
@@ -117,12 +127,14 @@ fn warn_of_opened_variant(project: &Project, request: &RunRequest, opened: Optio
 pub(crate) fn warn_of_variant(
     project: &Project,
     request: &RunRequest,
-    work: Work<'_>,
+    selected: &Selected,
+    root_seed: u64,
     folder: &Path,
     rows: &[CellRow],
 ) {
-    let slug = work.paper.slug;
-    let changes = variant_changes(project, request, work, folder, rows).unwrap_or_default();
+    let slug = selected.paper.slug;
+    let changes =
+        variant_changes(project, request, selected, root_seed, folder, rows).unwrap_or_default();
     if changes.is_empty() {
         return;
     }
@@ -145,11 +157,12 @@ pub(crate) fn warn_of_variant(
 fn variant_changes(
     project: &Project,
     request: &RunRequest,
-    work: Work<'_>,
+    selected: &Selected,
+    root_seed: u64,
     folder: &Path,
     rows: &[CellRow],
 ) -> Result<Vec<Change>> {
-    let slug = work.paper.slug;
+    let slug = selected.paper.slug;
     let recorded = Inputs::of_variant(folder).unwrap_or_default();
     let current = Inputs {
         code: project.source_digest(slug),
@@ -158,7 +171,7 @@ fn variant_changes(
             .keys()
             .filter_map(|name| Some((name.clone(), with_digest(typed_paths::resolved(name))?.1)))
             .collect(),
-        manifest: work.paper.manifest.to_owned(),
+        manifest: selected.paper.manifest.to_owned(),
         ..Inputs::default()
     };
 
@@ -179,5 +192,9 @@ fn variant_changes(
     let store = project.store();
     let datasets = own_data::converted(project, &store, request, |_| ())?;
     let engine = project.engine(&store, datasets)?;
+    // A new run would leave out the same experiments.
+    let mut selected = selected.clone();
+    variant::refusal::leave_out_refused(&mut selected, request, &engine)?;
+    let work = selected.work(root_seed);
     Ok(cached_runs::of_cells(project, engine, work, &recorded, rows)?.unwrap_or(changes))
 }

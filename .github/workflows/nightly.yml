@@ -80,7 +80,7 @@ jobs:
       - id: python
         uses: actions/setup-python@v6
         with:
-          python-version: "3.8"
+          python-version: "3.9"
           update-environment: false
       - run: bash .ci/install wheel
         env:

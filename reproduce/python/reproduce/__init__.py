@@ -7,11 +7,44 @@
 Every function calls the `reproduce` program that is installed with this package, and shares its cache.
 """
 
-from ._commands import Comparison, Results, Verification, claims, compare, experiments, export, papers, results, verify
-from ._problems import Problem, Workload
+from __future__ import annotations
+
+from importlib import import_module
+from typing import TYPE_CHECKING
+
 from ._program import InputError, ReproduceError, RunError, find_program
-from ._race import Race, race
-from ._run import Run, run
+
+if TYPE_CHECKING:
+    from ._commands import (
+        Comparison,
+        Results,
+        Verification,
+        claims,
+        compare,
+        experiments,
+        export,
+        papers,
+        results,
+        verify,
+    )
+    from ._problems import Problem, Workload
+    from ._race import Race, race
+    from ._run import Run, run
+else:
+
+    def __getattr__(name: str) -> object:
+        # These modules import polars, which `reproduce.methods` does not need.
+        if name not in __all__:
+            raise AttributeError(f"module {__name__!r} has no attribute {name!r}")
+        for module in ("._commands", "._problems", "._race", "._run"):
+            for key, value in vars(import_module(module, __name__)).items():
+                if key in __all__:
+                    globals().setdefault(key, value)
+        return globals()[name]
+
+    def __dir__() -> list[str]:
+        return sorted({*globals(), *__all__})
+
 
 __all__ = [
     "Comparison",

@@ -219,9 +219,8 @@ def _library_object(obj: Any) -> Any:
     """Reduces objects whose own pickle fails, or holds an address or a passing state. Returns `None` for others."""
     kind = type(obj)
     if kind is _CACHED_FUNCTION and not _is_importable(obj):
-        parameters = obj.cache_parameters() if sys.version_info >= (3, 9) else {"maxsize": obj.cache_info().maxsize}
         added = {name: value for name, value in vars(obj).items() if name[:2] != "__" and name != "cache_parameters"}
-        return _rebuild.cached, (obj.__wrapped__, parameters), added
+        return _rebuild.cached, (obj.__wrapped__, obj.cache_parameters()), added
     if kind is types.FunctionType and obj.__code__ is _DISPATCHER_CODE and not _is_importable(obj):
         return _rebuild.dispatcher, (dict(obj.registry),)
     if kind is functools.cached_property:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
 from functools import lru_cache, reduce
+from typing import NamedTuple
 
 import numpy as np
 
@@ -14,6 +15,20 @@ MARGIN = 0.1
 CHUNK_ENTRIES = 2**18
 # Adding a tile's weights to the grid takes about as long as this many rows.
 TILE_COST = 8
+# The number of moments that stand for the rows of a cell, if these differ on only one axis.
+MOMENTS = 12
+
+
+class _Cells(NamedTuple):
+    """Rows, grouped by their cell of the grid."""
+
+    positions: Array
+    """The rows' positions on each axis, in units of the grid's spacing."""
+    masses: list[Array]
+    order: Array
+    """The row indices, cell by cell."""
+    counts: Array
+    """The number of rows in each occupied cell."""
 
 
 def weighted_nodes(
@@ -29,12 +44,22 @@ def weighted_nodes(
     """
     count, dimension = data.shape
     span = (high - low) / (1 - 2 * MARGIN)
-    positions = np.ascontiguousarray(per_axis * (MARGIN + (data - low) / np.where(span > 0, span, 1)).T)
+    positions = np.subtract(data.T, low[:, None], order="C")
+    positions /= np.where(span > 0, span, 1)[:, None]
+    positions += MARGIN
+    positions *= per_axis
     strides = per_axis ** np.arange(dimension)[::-1]
-    weights, label_sums = np.zeros((2, per_axis**dimension))
+    # Each row adds its mass to the nodes' weights, and its label to their sums of labels.
+    masses = [np.ones(count)] if labels is None else [np.ones(count), labels]
+    cells = _Cells(positions, masses, *_group(positions, per_axis))
+    if count >= 4 * MOMENTS * len(cells.counts):
+        cells = _condense(cells)
+    positions, masses, order, counts = cells
+
+    sums = np.zeros((len(masses), per_axis**dimension))
     window = min(2 * degree + 4, per_axis)
     row_entries = (degree + 1) * window ** ((dimension + 1) // 2)
-    for rows, is_row in _tiles(strides @ positions.astype(np.intp), row_entries, window**dimension):
+    for rows, is_row in _tiles(order, counts, row_entries, window**dimension):
         tiles = [position[rows] for position in positions]
         # A label is constant within each tile, so one row gives its factors. Such axes go last.
         tiles = [tile[:, :1] if (tile == tile[:, :1]).all() else tile for tile in tiles]
@@ -42,24 +67,68 @@ def weighted_nodes(
         windows, factors = zip(*(_factors(tiles[axis], per_axis, degree) for axis in axes))
         offsets = [strides[axis] * nodes for axis, nodes in zip(axes, windows)]
         indices = reduce(lambda a, b: (a[:, :, None] + b[:, None]).reshape(len(a), -1), offsets)
-        if labels is not None:
-            copies = [factor.copy() for factor in factors]
-            np.add.at(label_sums, indices.ravel(), _sum_products(copies, is_row * labels[rows]).ravel())
-        np.add.at(weights, indices.ravel(), _sum_products(list(factors), is_row).ravel())
+        for total, mass in zip(sums, masses):
+            # `_sum_products` overwrites its factors.
+            own = list(factors) if mass is masses[-1] else [factor.copy() for factor in factors]
+            np.add.at(total, indices.ravel(), _sum_products(own, is_row * mass[rows]).ravel())
+    weights = sums[0]
     used = np.flatnonzero(weights)
     nodes = (np.column_stack(np.unravel_index(used, (per_axis,) * dimension)) + 1) / per_axis
     nodes = low + span * (nodes - MARGIN)
     if labels is not None:
-        nodes = np.column_stack([nodes, label_sums[used] / weights[used]])
+        nodes = np.column_stack([nodes, sums[1, used] / weights[used]])
     return nodes, weights[used] / count
 
 
-def _tiles(keys: Array, row_entries: int, tile_entries: int) -> Iterator[tuple[Array, Array]]:
-    """Yields chunks of tiles: row indices with one key in each line, and a mask that is false for their padding."""
+def _group(positions: Array, per_axis: int) -> tuple[Array, Array]:
+    """Returns the row indices, sorted by their cell of the grid, and the number of rows in each occupied cell."""
     # NumPy sorts short integers by radix.
-    order = np.argsort(keys.astype(np.min_scalar_type(int(keys.max()))), kind="stable")
-    ends = np.append(np.flatnonzero(np.diff(keys[order])) + 1, len(keys))
-    counts = np.diff(ends, prepend=0)
+    dtype = np.min_scalar_type(per_axis ** len(positions))
+    keys = reduce(lambda keys, cells: keys * per_axis + cells, positions.astype(dtype))
+    order = np.argsort(keys, kind="stable")
+    keys = keys.take(order)
+    return order, np.diff(np.flatnonzero(keys[1:] != keys[:-1]), prepend=-1, append=len(keys) - 1)
+
+
+def _condense(cells: _Cells) -> _Cells:
+    """Replaces a cell's rows by weighted Chebyshev points with the same first moments, if they differ on only one axis.
+
+    A row's weights are nearly a polynomial in its offset within the cell. Their sum therefore changes by a tiny
+    fraction of the interpolation error, and stays exact for the polynomials that the grid reproduces.
+    """
+    positions, masses, order, counts = cells
+    starts, varying = np.cumsum(counts) - counts, {}
+    for axis, position in enumerate(positions):
+        position = position.take(order)
+        if (np.minimum.reduceat(position, starts) < np.maximum.reduceat(position, starts)).any():
+            varying[axis] = position
+        if len(varying) > 1:
+            return cells
+    if not varying:
+        return cells
+    [(axis, offsets)] = varying.items()
+    offsets -= np.floor(offsets)
+    offsets -= 0.5
+
+    corners = positions[:, order[starts]]
+    corners[axis] = np.floor(corners[axis])
+    points = np.cos(np.pi * (np.arange(MOMENTS) + 0.5) / MOMENTS) / 2
+    condensed = np.repeat(corners, MOMENTS, axis=1)
+    condensed[axis] += np.tile(0.5 + points, len(counts))
+
+    def condense(mass: Array) -> Array:
+        terms, moments = mass.take(order), np.empty((MOMENTS, len(counts)))
+        for power in range(MOMENTS):
+            moments[power] = np.add.reduceat(terms, starts)
+            terms *= offsets
+        return np.linalg.solve(np.vander(points, increasing=True).T, moments).T.ravel()
+
+    return _Cells(condensed, list(map(condense, masses)), np.arange(condensed.shape[1]), np.full(len(counts), MOMENTS))
+
+
+def _tiles(order: Array, counts: Array, row_entries: int, tile_entries: int) -> Iterator[tuple[Array, Array]]:
+    """Yields chunks of tiles: row indices of one cell in each line, and a mask that is false for their padding."""
+    ends = np.cumsum(counts)
     size = min((2**power for power in range(9)), key=lambda size: int((-(-counts // size)).sum()) * (size + TILE_COST))
     tiles = -(-counts // size)
     last = np.repeat(ends - 1, tiles)
@@ -105,10 +174,10 @@ def _tables(per_axis: int, degree: int) -> tuple[Array, Array, Array]:
     return windows[::terms], fit((factors * denominators[:, :, None]).transpose(1, 2, 0)), fit(denominators.T)
 
 
-def _sum_products(factors: list[Array], is_row: Array) -> Array:
+def _sum_products(factors: list[Array], masses: Array) -> Array:
     """Returns each tile's weights: the axes' products whose total degree is permitted, summed over the tile's rows."""
     degrees, varying = factors[0].shape[2], sum(factor.shape[3] > 1 for factor in factors)
-    factors[0] *= is_row[:, None, None] if varying else is_row.sum(axis=1)[:, None, None, None]
+    factors[0] *= masses[:, None, None] if varying else masses.sum(axis=1)[:, None, None, None]
     # With cumulative sums on the last axis, a total of exactly the largest degree includes all smaller totals.
     for s in range(1, degrees):
         factors[-1][:, :, s] += factors[-1][:, :, s - 1]

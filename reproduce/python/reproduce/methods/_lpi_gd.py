@@ -3,16 +3,21 @@
 from __future__ import annotations
 
 from dataclasses import dataclass, field
-from typing import Any, Callable, Literal
+from typing import TYPE_CHECKING, Any, Callable, Literal
 
 import numpy as np
 
-from .._program import InputError
+from .._program import InputError, StrPath
 from ._checks import Array, check_integer, check_positive, finite_array, warn
 from ._descent import Descent
 from ._grid_search import MAX_NODES, Solution, on_fixed_grid, on_the_data, search_grids
 from ._oracle import Oracle
+from ._plots import plot_history
+from ._progress import show_progress
 from ._rules import ACCELERATIONS, Rule, plain
+
+if TYPE_CHECKING:
+    from matplotlib.figure import Figure
 
 MAX_DEGREE = 9
 
@@ -35,6 +40,10 @@ class LpiResult:
     """All per-sample gradients, including those that chose the grid and verified the solution."""
     saving: float
     """The per-sample gradients that the same descent would need on all rows, divided by `evaluations`."""
+
+    def plot(self, path: StrPath | None = None) -> Figure:
+        """Draws `history` against the steps, and saves the figure if a path is given."""
+        return plot_history(np.arange(len(self.history)), "step", self.history, path)
 
 
 def lpi_gd(
@@ -88,7 +97,8 @@ def lpi_gd(
     # Half of the permitted gradient norm is left for the interpolation error.
     descent = Descent(_rule(accelerated), start, smoothness, convexity, accuracy / 4)
 
-    with np.errstate(all="ignore"):
+    with np.errstate(all="ignore"), show_progress("lpi_gd", "gradients") as progress:
+        oracle.report = progress.advance
         if nodes_per_axis is not None:
             found: Solution | str = on_fixed_grid(oracle, descent, int(nodes_per_axis), verify)
         else:

@@ -5,13 +5,18 @@ from __future__ import annotations
 import math
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field
-from typing import Any, Callable, Literal
+from typing import TYPE_CHECKING, Any, Callable, Literal
 
 import numpy as np
 
-from .._program import InputError
+from .._program import InputError, StrPath
 from ._checks import Array, check_integer, check_positive, finite_array, real_array, warn
 from ._gossip import Gossip, read_graph
+from ._plots import plot_history
+from ._progress import show_progress
+
+if TYPE_CHECKING:
+    from matplotlib.figure import Figure
 
 MAX_CALLS = 10**8
 MAX_CHECK_CALLS = 32
@@ -34,7 +39,7 @@ class MspdResult:
     messages: int
     """The vectors sent by all nodes together."""
     evaluations: int
-    """The subgradients evaluated by each node, without the at most 32 that compare `solution` with the start."""
+    """The subgradients evaluated by each node, without the at most 64 that compare the result with the start."""
     eigengap: float
     """γ: the smallest non-zero eigenvalue of the graph's Laplacian, divided by the largest."""
     error_bound: float = math.inf
@@ -44,7 +49,12 @@ class MspdResult:
     contradict `lipschitz`.
     """
     last_iterates: Array = field(default_factory=lambda: np.empty((0, 0)), repr=False)
-    """Each node's last iterate. It has no guarantee, but is often far better than a mean if `step_factor` is tuned."""
+    """Each node's last iterate. It has no guarantee, but with `decay` it is often far better than a mean."""
+
+    def plot(self, path: StrPath | None = None) -> Figure:
+        """Draws `history` against the communication rounds, and saves the figure if a path is given."""
+        rounds = np.linspace(0, self.rounds, len(self.history) + 1)[1:]
+        return plot_history(rounds, "communication rounds", self.history, path)
 
 
 def mspd(
@@ -68,7 +78,8 @@ def mspd(
 
     The result holds the mean of all iterates, which the theorem bounds, and each node's last iterate.
 
-    It warns if the solution is no better than the starting point 0, or if `outer` and `inner` guarantee nothing.
+    It warns if the solution is no better than the starting point 0, or if `outer` and `inner` guarantee nothing. If
+    an option departs from the paper, it also checks the last iterates.
 
     Args:
         subgradients: For each node, a function from x to a subgradient: in the graph's order, or keyed by node.
@@ -80,7 +91,8 @@ def mspd(
         outer: The number of gossip steps T, instead of `accuracy`.
         inner: The number of subgradient steps M after each, instead of `accuracy`.
         version: "journal" gossips once per outer iteration; "conference" uses Chebyshev acceleration.
-        step_factor: A factor on the theorem's primal step size. The guarantee needs 1.
+        step_factor: A factor on the theorem's primal step size. The guarantee needs 1, and much larger values
+            can end worse than the start.
         decay: The power p in a further factor (1 − t/T)ᵖ for outer iteration t. The paper and its guarantee have 0.
             With p > 0, use `last_iterates`.
         momentum: The fraction β of its previous move that a node repeats after each outer iteration. The paper and
@@ -107,25 +119,27 @@ def mspd(
     step = step_factor * radius / lipschitz * math.sqrt(gossip.eigengap)
     x, previous, dual, total = np.zeros((4, len(nodes), dimension))
     history, largest_squares = np.empty((outer, dimension)), np.zeros(len(nodes))
-    for t in range(outer):
-        dual -= relaxation * (gossip.matrix @ (2 * x - previous))
-        move, previous, centre = x - previous, x, x + dual
-        for m in range(inner):
-            g = oracle(x.copy())
-            squares = _squared_norms(g)
-            if not math.isfinite(squares.sum()):
-                for node, row in zip(nodes, g):
-                    finite_array(f"the subgradient of node {node!r}", row)
-            np.maximum(largest_squares, squares, out=largest_squares)
-            x = (m * x + 2 * (centre - step * g)) / (m + 2)
-            _project(x, radius)
-        total += x
-        if momentum:
-            x += momentum * move
-            _project(x, radius)
-        history[t] = total.mean(axis=0) / (t + 1)
-        factor = (1 - 1 / (outer - t)) ** decay
-        step, dual = factor * step, factor * dual
+    with show_progress("mspd", "steps", outer * inner) as progress:
+        for t in range(outer):
+            dual -= relaxation * (gossip.matrix @ (2 * x - previous))
+            move, previous, centre = x - previous, x, x + dual
+            for m in range(inner):
+                g = oracle(x.copy())
+                squares = _squared_norms(g)
+                if not math.isfinite(squares.sum()):
+                    for node, row in zip(nodes, g):
+                        finite_array(f"the subgradient of node {node!r}", row)
+                np.maximum(largest_squares, squares, out=largest_squares)
+                x = (m * x + 2 * (centre - step * g)) / (m + 2)
+                _project(x, radius)
+                progress.advance()
+            total += x
+            if momentum:
+                x += momentum * move
+                _project(x, radius)
+            history[t] = total.mean(axis=0) / (t + 1)
+            factor = (1 - 1 / (outer - t)) ** decay
+            step, dual = factor * step, factor * dual
 
     root_gap = math.sqrt(gossip.eigengap)
     inner_constant = root_gap if version == "journal" else 1 / root_gap
@@ -136,29 +150,48 @@ def mspd(
         effect = "the step size may be too large" if accuracy is None else "the accuracy is not guaranteed"
         warn(f"{effect}: the subgradients show that lipschitz is at least {observed:.4g}")
         bound = math.inf
-    _warn_if_useless(oracle, history[-1], len(nodes), radius, bound, has_own_schedule=accuracy is None)
     rounds = outer * gossip.rounds
     messages = rounds * int(adjacency.sum())
-    return MspdResult(history[-1], total / outer, history, rounds, messages, outer * inner, plain.eigengap, bound, x)
+    result = MspdResult(history[-1], total / outer, history, rounds, messages, outer * inner, plain.eigengap, bound, x)
+    if step_factor > 1 or relaxation > 1 or momentum:
+        remedy = "reduce " + ("step_factor" if step_factor > 1 else "momentum and relaxation")
+    else:
+        more_work = "raise outer and inner" if accuracy is None else "ask for a smaller accuracy"
+        remedy = f"standardise the data, reduce the radius, or {more_work}"
+    _warn_if_useless(oracle, result, radius, remedy, is_tuned=not has_guarantee, has_own_schedule=accuracy is None)
+    return result
 
 
 def _warn_if_useless(
-    oracle: Callable[[Array], Array], solution: Array, nodes: int, radius: float, bound: float, has_own_schedule: bool
+    oracle: Callable[[Array], Array],
+    result: MspdResult,
+    radius: float,
+    remedy: str,
+    is_tuned: bool,
+    has_own_schedule: bool,
 ) -> None:
-    def subgradient(t: float) -> Array:
-        return np.asarray(oracle(np.tile(t * solution, (nodes, 1))).mean(axis=0))
+    def subgradient(x: Array) -> Array:
+        return np.asarray(oracle(np.tile(x, (len(result.last_iterates), 1))).mean(axis=0))
 
-    first = subgradient(0)
-    low, high = _loss_change(lambda t: float(subgradient(t) @ solution), float(first @ solution))
+    def failure(x: Array) -> str | None:
+        low, high = _loss_change(lambda t: float(subgradient(t * x) @ x), float(first @ x))
+        verdict = f"at least {low:.3g} higher than" if low > 0 else "about the same as"
+        return f"{verdict} that of the starting point 0" if high >= 0 else None
+
+    first, bound = subgradient(np.zeros_like(result.solution)), result.error_bound
     # By convexity, no point of the ball improves on 0 by more than this.
     initial = radius * float(np.linalg.norm(first))
-    remedy = "standardise the data, reduce the radius, or " + (
-        "raise outer and inner" if has_own_schedule else "ask for a smaller accuracy"
-    )
-    if high >= 0 and initial > 0:
-        verdict = f"at least {low:.3g} higher than" if low > 0 else "about the same as"
+    if initial == 0:
+        return
+    # Also by convexity, some node's last iterate is at least as bad as their mean.
+    of_solution, of_last = failure(result.solution), failure(result.last_iterates.mean(axis=0)) if is_tuned else None
+    if of_solution and is_tuned and not of_last:
+        warn(f"the solution's loss is {of_solution}, but the mean of last_iterates is better; use that, or {remedy}")
+    elif of_solution:
         guarantee = f", and its error bound is {bound:.3g}" if bound < math.inf else ""
-        warn(f"the solution's loss is {verdict} that of the starting point 0{guarantee}; {remedy}")
+        warn(f"the solution's loss is {of_solution}{guarantee}; {remedy}")
+    elif of_last:
+        warn(f"the loss of last_iterates is {of_last}; use solution, or {remedy}")
     elif has_own_schedule and initial <= bound < math.inf:
         warn(f"the error bound, {bound:.3g}, is no better than that of the starting point 0, {initial:.3g}; {remedy}")
 

@@ -55,6 +55,8 @@ class Oracle:
         self.range = by_column.min(axis=1), by_column.max(axis=1)
         self.gradient = gradient if vectorised else partial(_row_by_row, gradient)
         self.evaluations = 0
+        self.report: Callable[[int], None] = lambda count: None
+        """Receives the number of gradients after each chunk."""
 
     def sample(self, count: int) -> Points:
         """Returns a fixed random sample of the rows."""
@@ -81,6 +83,7 @@ class Oracle:
                 if not is_trial or isinstance(error, InputError):
                     raise
                 return np.full(len(theta), math.nan)
+            self.report(len(rows))
             terms = real_array("the gradient", terms, (len(rows), len(theta)))
             total += points.weights[start : start + CHUNK_ROWS] @ terms
             if not is_trial and not np.isfinite(total).all():

@@ -5,13 +5,15 @@ from __future__ import annotations
 import os
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field
+from numbers import Real
 from typing import TYPE_CHECKING, Any, Callable
 
 import numpy as np
 
 from .._program import InputError, StrPath
 from ._checkpoints import read_layers
-from ._checks import Array, check_integer, finite_array, require
+from ._checks import Array, check_integer, finite_array
+from ._plots import new_figure
 from ._power_law import Exponent, fit_exponent
 
 if TYPE_CHECKING:
@@ -20,6 +22,7 @@ if TYPE_CHECKING:
 # Our conventions for naming a regime. The paper reads α = 0.7 and β = 0.2 as α + β = 1 with β > 0.
 TOLERANCE = 0.2
 ZERO_BETA = 0.1
+SHUFFLE_ENTRIES = 2**16
 
 
 @dataclass(frozen=True, eq=False)
@@ -57,35 +60,31 @@ class Scaling:
 
     def plot(self, path: StrPath | None = None) -> Figure:
         """Draws each quantity against the depth, with its fit, and saves the figure if a path is given."""
-        pyplot = require("matplotlib.pyplot", "plot()")
-        figure: Figure = pyplot.figure(figsize=(8, 6), layout="constrained")
-        figure.suptitle(f"Regime: {self.regime}")
-        depths = np.sort(self.depths)
-        for axes, (name, values) in zip(figure.subplots(2, 2).flat, self.measurements.items()):
-            slope = fit_exponent(self.depths, values)
-            axes.plot(self.depths, values, "o")
-            if values.all():
-                factor = np.exp(np.log(values / self.depths**slope.value).mean())
-                axes.semilogy(depths, factor * depths**slope.value)
-                axes.set_ylim(values.min() / 2, values.max() * 2)
-            axes.set_xscale("log", base=2)
-            axes.set(xlabel="depth L", ylabel=name, title=f"slope {slope}")
-        if path is not None:
-            figure.savefig(path)
-            pyplot.close(figure)
+        with new_figure(path, height=6) as figure:
+            figure.suptitle(f"Regime: {self.regime}")
+            depths = np.sort(self.depths)
+            for axes, (name, values) in zip(figure.subplots(2, 2).flat, self.measurements.items()):
+                slope = fit_exponent(self.depths, values)
+                axes.plot(self.depths, values, "o")
+                if values.all():
+                    factor = np.exp(np.log(values / self.depths**slope.value).mean())
+                    axes.semilogy(depths, factor * depths**slope.value)
+                    axes.set_ylim(values.min() / 2, values.max() * 2)
+                axes.set_xscale("log", base=2)
+                axes.set(xlabel="depth L", ylabel=name, title=f"slope {slope}")
         return figure
 
 
 def depth_scaling(
-    models: Iterable[Any], pattern: str | None = None, *, scale: str | Callable[[int], float] | None = None
+    models: Iterable[Any], pattern: str | None = None, *, scale: float | str | Callable[[int], float] | None = None
 ) -> Scaling:
     """Fits the paper's exponents to trained networks of several depths. Intervals need at least three networks.
 
     Args:
         models: Models, state dictionaries or checkpoint paths, as for `read_layers`. Depths may repeat.
         pattern: The name of the weights A, with `*` for the layer number.
-        scale: The factor δ: a tensor's name or pattern, or a function of the depth. The default is 1. If δ differs
-            between layers, |δₖ| Aₖ is measured as in the paper, so that α is 0 and β includes δ.
+        scale: The factor δ: a number, a tensor's name or pattern, or a function of the depth. The default is 1.
+            If δ differs between layers, |δₖ| Aₖ is measured as in the paper, so that α is 0 and β includes δ.
     """
     if isinstance(models, Mapping) and all(hasattr(tensor, "shape") for tensor in models.values()) and pattern:
         models = [models]
@@ -152,12 +151,17 @@ def layer_smoothness(model: Any, pattern: str | None = None, *, shuffles: int = 
     layers -= layers.mean(axis=0)
     gram = layers @ layers.T
 
-    def roughness(order: Array) -> float:
-        a, b = order[:-1], order[1:]
-        return float((gram[a, a] - 2 * gram[a, b] + gram[b, b]).sum() / (2 * gram.trace()))
+    squares = gram.diagonal()
+    distances = ((squares[:, None] - 2 * gram + squares) / (2 * gram.trace())).ravel()
 
-    own, rng = roughness(np.arange(depth)), np.random.default_rng(seed)
-    control = np.array([roughness(rng.permutation(depth)) for _ in range(shuffles)])
+    def roughness(orders: Array) -> Array:
+        return np.asarray(distances.take(depth * orders[:, :-1] + orders[:, 1:]).sum(axis=1))
+
+    own, rng = float(roughness(np.arange(depth)[None])[0]), np.random.default_rng(seed)
+    control, size = np.empty(shuffles), max(1, SHUFFLE_ENTRIES // depth)
+    for part in np.split(control, range(size, shuffles, size)):
+        orders = np.tile(np.arange(depth), (len(part), 1))
+        part[:] = roughness(rng.permuted(orders, axis=1, out=orders))
     low, high = np.quantile(control, [0.025, 0.975]).tolist()
     p_value = (1 + int(np.sum(control <= own + 1e-12))) / (1 + shuffles)
     return Smoothness(depth, own, (low, high), p_value, increment_ratio)
@@ -177,12 +181,13 @@ def _norms(layers: Array) -> tuple[float, float, float]:
     return largest, increment / largest, float(np.linalg.norm(layers))
 
 
-def _deltas(model: Any, scale: str | Callable[[int], float] | None, depth: int) -> Array:
+def _deltas(model: Any, scale: float | str | Callable[[int], float] | None, depth: int) -> Array:
     if scale is None:
         return np.ones(1)
-    if not isinstance(scale, str) and not callable(scale):
-        raise InputError(f"scale must be a tensor's name or a function of the depth, found {scale!r}")
-    deltas = finite_array("scale", read_layers(model, scale) if isinstance(scale, str) else scale(depth)).ravel()
+    if not isinstance(scale, (str, Real)) and not callable(scale):
+        raise InputError(f"scale must be a number, a tensor's name or a function of the depth, found {scale!r}")
+    values = read_layers(model, scale) if isinstance(scale, str) else scale(depth) if callable(scale) else scale
+    deltas = finite_array("scale", values).ravel()
     if len(deltas) not in (1, depth):
         raise InputError(f"scale has {len(deltas)} entries; expected one, or one for each of the {depth} layers")
     return np.asarray(np.abs(deltas))

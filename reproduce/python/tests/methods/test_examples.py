@@ -36,6 +36,17 @@ def test_mspd():
     assert np.abs(data - variables["result"].solution).mean() <= np.abs(data - np.median(data)).mean() + 0.02
 
 
+@pytest.mark.filterwarnings("error")
+@pytest.mark.parametrize("outer", [100, 1000])
+def test_the_advised_options_of_mspd_beat_its_mean(outer):
+    [advice] = re.findall(r"start from `(.*?)`", (ROOT / "docs/methods.md").read_text(encoding="utf-8"))
+    plain, advised = (
+        run(example("mspd").replace("accuracy=0.02", f"outer={outer}, {options}")) for options in ("inner=4", advice)
+    )
+    error = abs(plain["result"].solution[0] - 0.4)
+    assert np.abs(advised["result"].last_iterates - 0.4).max() < error / 10
+
+
 def test_lpi_gd():
     variables = run(example("lpi-gd"))
     result, data = variables["result"], variables["data"]

@@ -1,6 +1,7 @@
 """LPI-GD against scikit-learn and closed forms, its warnings and its input checks."""
 
 import math
+from pathlib import Path
 
 import numpy as np
 import pytest
@@ -180,6 +181,33 @@ def test_the_weights_are_those_of_weighted_least_squares(columns, per_axis, degr
     found[tuple(np.rint(per_axis * (0.1 + 0.8 * (nodes - low) / (high - low)) - 1).astype(int).T)] = weights
     # The tables hold polynomials of degree 5 × `degree` + 2, whose rounding errors grow exponentially with it.
     np.testing.assert_allclose(found.ravel(), expected, rtol=0, atol=1e-11 if degree <= 5 else 1e-8)
+
+
+@pytest.mark.parametrize(("per_axis", "degree"), [(5, 3), (12, 1), (40, 3), (40, 5)])
+@pytest.mark.parametrize("label", ["none", "column", "mean"])
+def test_moments_change_little_of_the_interpolation_error(per_axis, degree, label, monkeypatch):
+    x = np.random.default_rng(0).normal(size=8000)
+    y = (x + np.random.default_rng(1).normal(size=len(x)) > 0).astype(float)
+    data = np.column_stack([y, x]) if label == "column" else x[:, None]
+
+    def errors():
+        limits = data.min(axis=0), data.max(axis=0)
+        nodes, weights = _interpolation.weighted_nodes(data, per_axis, degree, *limits, y if label == "mean" else None)
+        at, labels = {"none": (nodes[:, 0], 1), "column": nodes.T[::-1], "mean": nodes.T}[label]
+        exact = 1 if label == "none" else y
+        return [weights @ (labels * f(at)) - np.mean(exact * f(x)) for f in (lambda x: x ** (degree - 1), np.exp)]
+
+    polynomial, condensed = errors()
+    monkeypatch.setattr(_interpolation, "MOMENTS", len(x))  # No cell has enough rows to be condensed.
+    row_by_row = errors()[1]
+    assert abs(polynomial) < 1e-9 and 0 < abs(condensed - row_by_row) < 1e-3 * abs(row_by_row)
+
+
+def test_the_plot_shows_the_history():
+    result = solve()
+    left, right = result.plot("steps.png").axes
+    np.testing.assert_array_equal(left.lines[0].get_ydata(), result.history[:, 0])
+    assert right.lines[0].get_ydata()[0] == abs(result.solution[0]) and Path("steps.png").is_file()
 
 
 def test_a_vectorised_gradient_gives_the_same_steps():

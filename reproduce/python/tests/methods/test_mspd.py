@@ -93,6 +93,30 @@ def test_a_solution_that_is_worse_than_the_start_is_reported():
         assert regression((X - X.mean(axis=0)) / X.std(axis=0), 1000) < -100
 
 
+@pytest.mark.parametrize(
+    ("options", "warning"),
+    [
+        ({"step_factor": 30}, "solution's loss is at least .* point 0; reduce step_factor$"),
+        ({"step_factor": 30, "decay": 2, "momentum": 0.4}, "last_iterates is better; use that, or reduce step_factor$"),
+        ({"step_factor": 5, "outer": 70}, "loss of last_iterates is at least .* use solution"),
+    ],
+)
+def test_a_step_size_that_is_too_large_is_named(options, warning):
+    data = np.array([[-0.9], [-0.7], [0.4], [0.5], [0.6]])
+    settings = {"graph": nx.path_graph(5), "accuracy": None, "outer": 500, "inner": 4, "vectorised": True, **options}
+    with pytest.warns(UserWarning, match=warning) as caught:
+        result = solve(lambda x: np.sign(x - data), **settings)
+    start, mean, last = (np.abs(x - data).mean() for x in (0, result.solution, result.last_iterates.mean()))
+    message = str(caught[0].message)
+    assert (mean < start, last < start) == ("use solution" in message, "use that" in message)
+
+
+def test_the_plot_shows_the_history():
+    result = solve(version="conference", graph=nx.path_graph(3))
+    [line] = result.plot().axes[0].lines
+    assert line.get_xdata()[-1] == result.rounds and line.get_ydata()[-1] == result.solution[0]
+
+
 def test_a_schedule_that_guarantees_nothing_is_reported():
     with pytest.warns(UserWarning, match=r"the error bound, 0.539, is no better than .* 0, 0.333; .*raise outer"):
         solve(accuracy=None, outer=5, inner=3)

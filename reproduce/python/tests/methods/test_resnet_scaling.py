@@ -54,6 +54,22 @@ def test_intervals_agree_with_scipy(count):
     assert fit.beta[1:] == pytest.approx(stats.t.interval(0.95, count - 2, -line.slope, line.stderr), rel=1e-5)
 
 
+def test_a_constant_scale():
+    models = [np.ones(depth) / depth for depth in DEPTHS]
+    fit = depth_scaling(models, scale=0.5)
+    assert fit.measurements["scale"].tolist() == [0.5] * len(DEPTHS)
+    assert (fit.alpha.value, fit.beta.value) == pytest.approx((0, 1))
+
+
+def test_the_shuffles_are_those_of_a_plain_loop():
+    layers, rng = np.random.default_rng(0).normal(size=(40, 3)), np.random.default_rng(5)
+    mean = 2 * len(layers) * layers.var(axis=0).sum()
+    control = [(np.diff(rng.permutation(layers), axis=0) ** 2).sum() / mean for _ in range(2000)]
+    result = layer_smoothness(list(layers), shuffles=2000, seed=5)
+    assert result.shuffled == pytest.approx(np.quantile(control, [0.025, 0.975]), rel=1e-12)
+    assert result.p_value == (1 + np.sum(np.array(control) <= result.roughness)) / 2001
+
+
 def test_the_plot_shows_the_fit():
     figure = depth_scaling([np.ones(depth) / depth for depth in DEPTHS]).plot("fit.png")
     points, line = figure.axes[1].lines

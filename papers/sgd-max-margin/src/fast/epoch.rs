@@ -16,7 +16,18 @@ use crate::problems::separator::Rows;
 
 /// Runs one epoch on one dataset, visiting the rows in `order`.
 pub fn epoch(rows: &Rows, loss: Loss, step: f64, batch: usize, order: &[u32], weights: &mut [f64]) {
-    let values = &rows.values[..];
+    complete_batches(&rows.values, loss, step, batch, order, weights);
+}
+
+/// Implements [`epoch`] on row-major entries.
+fn complete_batches(
+    values: &[f64],
+    loss: Loss,
+    step: f64,
+    batch: usize,
+    order: &[u32],
+    weights: &mut [f64],
+) {
     // With a batch size of 1, speculation takes the steps that it can and returns the remaining rows.
     let (order, increments) = match batch {
         1 => (
@@ -48,9 +59,10 @@ pub fn epoch(rows: &Rows, loss: Loss, step: f64, batch: usize, order: &[u32], we
     ));
 }
 
-/// Like [`epoch`], with a shorter last batch if `batch` does not divide the number of rows.
+/// Like [`epoch`], on row-major entries, and with a shorter last batch if `batch` does not divide the
+/// number of rows.
 pub(crate) fn full_epoch(
-    rows: &Rows,
+    values: &[f64],
     loss: Loss,
     step: f64,
     batch: usize,
@@ -58,9 +70,9 @@ pub(crate) fn full_epoch(
     weights: &mut [f64],
 ) {
     let (complete, rest) = order.split_at(order.len() - order.len() % batch);
-    epoch(rows, loss, step, batch, complete, weights);
+    complete_batches(values, loss, step, batch, complete, weights);
     if !rest.is_empty() {
-        epoch(rows, loss, step, rest.len(), rest, weights);
+        complete_batches(values, loss, step, rest.len(), rest, weights);
     }
 }
 

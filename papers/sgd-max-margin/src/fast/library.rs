@@ -6,10 +6,11 @@ use rand::SeedableRng;
 use rand_chacha::ChaCha8Rng;
 
 use crate::extremes::min_or_nan;
-use crate::fast::epoch::full_epoch;
+use crate::fast::active_set::ActiveSet;
+use crate::fast::matrix::Matrix;
 use crate::problems::losses::Loss;
 use crate::problems::sampler::{Order, Sampler};
-use crate::problems::separator::{NoSeparator, Rows, separate};
+use crate::problems::separator::{NoSeparator, Rows};
 use crate::problems::theory::practical_step;
 
 /// A binary classification dataset. Classifiers have no bias; add a column of ones for one.
@@ -61,7 +62,16 @@ impl Dataset {
     /// # Errors
     /// If no hyperplane through the origin separates the classes, or rounding prevents a decision.
     pub fn max_margin_weights(&self) -> Result<Vec<f64>, NoSeparator> {
-        separate(&self.rows).map(|separator| separator.weights)
+        let mut solver = ActiveSet::new(self.matrix());
+        while !solver.step(self.matrix())? {}
+        Ok(solver.weights().to_vec())
+    }
+
+    fn matrix(&self) -> Matrix<'_> {
+        Matrix::Dense {
+            dimension: self.rows.dimension,
+            values: &self.rows.values,
+        }
     }
 
     /// Returns the normalised margin minₙ yₙ w·xₙ/‖w‖, which is negative if a point is misclassified.
@@ -111,7 +121,7 @@ impl Sgd {
     /// # Panics
     /// If the batch size is 0 or exceeds the number of rows.
     pub fn fit(&self, data: &Dataset, epochs: u64) -> Vec<f64> {
-        let rows = &data.rows;
+        let rows = data.matrix();
         let count = rows.count();
         assert!(
             (1..=count).contains(&self.batch),
@@ -122,10 +132,10 @@ impl Sgd {
         let rng = ChaCha8Rng::seed_from_u64(self.seed);
         let mut sampler = Sampler::new(Order::Reshuffled, count, self.batch, rng);
 
-        let mut weights = vec![0.0; rows.dimension];
+        let mut weights = vec![0.0; rows.dimension()];
         for _ in 0..epochs {
             let order = sampler.next_epoch();
-            full_epoch(rows, self.loss, step, self.batch, order, &mut weights);
+            rows.sgd_epoch(self.loss, step, self.batch, order, &mut weights);
         }
         weights
     }

@@ -81,11 +81,13 @@ pub(crate) fn transposed(matrix: &[f64], columns: usize) -> Vec<f64> {
 }
 
 /// The reason why no separator was found.
-#[derive(Clone, Debug, PartialEq)]
+#[derive(Clone, Debug, PartialEq, thiserror::Error)]
 pub enum NoSeparator {
     /// A certificate of non-separability: z ≥ 0 with Σ zₙ = 1 and Σ zₙxₙ = 0.
+    #[error("no hyperplane through the origin separates the classes")]
     Combination(Vec<f64>),
     /// Rounding errors left the optimality conditions unsatisfied.
+    #[error("rounding errors hide whether the classes are separable; standardise the columns")]
     Rounding,
 }
 

@@ -7,6 +7,7 @@ mod measurements;
 mod method;
 mod plain;
 mod reference;
+mod solvers;
 mod vectors;
 
 use harness_core::grid;

@@ -5,7 +5,7 @@ use sgd_max_margin::fast::epoch::epoch;
 use sgd_max_margin::method::{Dataset, Loss, Sgd};
 use sgd_max_margin::problems::data::{Change, Instance};
 use sgd_max_margin::problems::sampler::{Order, Sampler};
-use sgd_max_margin::problems::separator::Rows;
+use sgd_max_margin::problems::separator::{Rows, separate};
 use sgd_max_margin::problems::theory::{StepUnit, limit};
 
 use super::{seeded_rng, vectors_close};
@@ -48,7 +48,9 @@ fn the_experiments_epochs_give_the_shared_vectors() {
 
     // NumPy shuffles differently, so the shared run is cyclic.
     let weights = train(Order::Cyclic);
-    let svm = data.max_margin_weights().expect("separable");
+    let svm = separate(&set.rows).expect("separable").weights;
+    let library = data.max_margin_weights().expect("separable");
+    assert!(vectors_close(&library, &svm, 1e-12));
     let (angle, margin) = (set.place(&weights).angle, data.margin(&weights));
     let orders = [Order::Cyclic, Order::WithReplacement, Order::FullBatch];
     let limits = orders.map(|order| limit(&set, Loss::Logistic, order, 3));

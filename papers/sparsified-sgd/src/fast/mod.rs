@@ -3,6 +3,7 @@
 pub mod cluster;
 pub mod compressors;
 pub mod fused_classifier;
+pub(crate) mod in_place;
 pub(crate) mod library;
 pub(crate) mod loss_curve;
 pub(crate) mod sampler;

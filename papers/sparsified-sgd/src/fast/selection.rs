@@ -2,7 +2,8 @@
 
 use std::array::from_fn;
 
-use harness_numerics::kernels::{axpy, vectorised_call};
+use harness_numerics::kernels::vectorised_call;
+use harness_numerics::real::Real;
 use kit_wide::widest_call;
 
 /// The mask that clears the sign bit. The remaining bits order by magnitude, with infinity and NaN
@@ -28,7 +29,8 @@ const MAX_TIGHTNESS: f64 = 60.0;
 /// The number of thresholds below the previous cutoff that are tried before sampling.
 const MAX_ATTEMPTS: usize = 12;
 
-/// A selector of the K entries of largest magnitude. Ties go to the lowest index.
+/// A selector of the K entries of largest magnitude. Ties go to the lowest index. The entries may be
+/// `f32` or `f64`.
 ///
 /// The order is total (magnitudes by `f64::total_cmp`, then indices), so the result is unique. The
 /// threshold cached from the previous call speeds up the next one but cannot change its result.
@@ -62,7 +64,7 @@ impl Selector {
 
     /// Writes the indices of the `k` largest entries to `selected`, in increasing order. Takes
     /// O(n) time on average.
-    pub fn select(&mut self, values: &[f64], k: usize, selected: &mut Vec<u32>) {
+    pub fn select<T: Real>(&mut self, values: &[T], k: usize, selected: &mut Vec<u32>) {
         selected.clear();
         if k >= values.len() {
             selected.extend(0..values.len() as u32);
@@ -85,11 +87,11 @@ impl Selector {
 
     /// Adds `factor` · `x` to `values`, and then selects as [`Selector::select`] does, usually in the
     /// same pass. `k` must lie between 1 and the length.
-    pub(crate) fn add_and_select(
+    pub(crate) fn add_and_select<T: Real>(
         &mut self,
-        factor: f64,
-        x: &[f64],
-        values: &mut [f64],
+        factor: T,
+        x: &[T],
+        values: &mut [T],
         k: usize,
         selected: &mut Vec<u32>,
     ) {
@@ -101,9 +103,15 @@ impl Selector {
         self.select_marked(values, k, selected);
     }
 
+    /// Returns whether an earlier call left a threshold, without which
+    /// [`add_and_select`](Self::add_and_select) has to rank every entry.
+    pub(crate) fn has_cutoff(&self) -> bool {
+        self.cutoff > 0.0
+    }
+
     /// Selects the `k` largest of the marked entries.
     #[inline]
-    fn select_marked(&mut self, values: &[f64], k: usize, selected: &mut Vec<u32>) {
+    fn select_marked<T: Real>(&mut self, values: &[T], k: usize, selected: &mut Vec<u32>) {
         self.collect_candidates(values);
         self.ranked.clear();
         self.ranked.extend_from_slice(&self.keys);
@@ -143,7 +151,12 @@ impl Selector {
 
     /// Selects in one pass per entry, or returns false if the cutoff is nearly a tie. A key holds the
     /// leading bits of a magnitude and then the index, so one maximum finds both.
-    fn select_one_by_one(&mut self, values: &[f64], k: usize, selected: &mut Vec<u32>) -> bool {
+    fn select_one_by_one<T: Real>(
+        &mut self,
+        values: &[T],
+        k: usize,
+        selected: &mut Vec<u32>,
+    ) -> bool {
         const LANES: usize = 8;
         const INDEX_BITS: u32 = LINEAR_SCAN_LIMIT.ilog2() + 1;
         let larger = |a: f64, b: f64| if a > b { a } else { b };
@@ -191,7 +204,7 @@ impl Selector {
 
     /// Marks at least `k` entries, including the `k` largest, in one pass over the values. The pass finds
     /// the maximum of each block, and a threshold then only reads the blocks that reach it.
-    fn mark_by_block_maxima(&mut self, values: &[f64], k: usize) {
+    fn mark_by_block_maxima<T: Real>(&mut self, values: &[T], k: usize) {
         block_maxima(values, &mut self.maxima);
         let bound = u64::from(self.lower_bound(k)) << 32;
 
@@ -229,7 +242,7 @@ impl Selector {
     }
 
     /// Like [`mark`], but skips the blocks whose maximum is below the threshold.
-    fn mark_in_blocks(&mut self, values: &[f64], threshold: u64) -> usize {
+    fn mark_in_blocks<T: Real>(&mut self, values: &[T], threshold: u64) -> usize {
         let (blocks, rest) = values.as_chunks::<WORD_BITS>();
         self.mask.clear();
         self.mask.resize(blocks.len() + 1, 0);
@@ -260,7 +273,7 @@ impl Selector {
     }
 
     /// Marks at least `k` entries, including the `k` largest, in one pass per threshold.
-    fn mark_candidates(&mut self, values: &[f64], k: usize) {
+    fn mark_candidates<T: Real>(&mut self, values: &[T], k: usize) {
         let mut threshold = self.cutoff;
         for _ in 0..MAX_ATTEMPTS {
             threshold *= self.gap_factor();
@@ -289,7 +302,7 @@ impl Selector {
     }
 
     /// Collects the indices and magnitudes of the marked entries.
-    fn collect_candidates(&mut self, values: &[f64]) {
+    fn collect_candidates<T: Real>(&mut self, values: &[T]) {
         set_bits(&self.mask, &mut self.reached, &mut self.candidates);
         self.keys.clear();
         self.keys.extend(
@@ -300,8 +313,9 @@ impl Selector {
     }
 
     /// Estimates from a sample a threshold that slightly more than `k` entries reach.
-    fn sampled_threshold(&mut self, values: &[f64], k: usize) -> Option<u64> {
-        let stride = values.len() / SAMPLE_SIZE;
+    fn sampled_threshold<T: Real>(&mut self, values: &[T], k: usize) -> Option<u64> {
+        // An odd stride rarely follows one column of a weight matrix.
+        let stride = (values.len() / SAMPLE_SIZE) | 1;
         self.sample.clear();
         let sampled = values.iter().step_by(stride);
         self.sample.extend(sampled.map(|value| magnitude(*value)));
@@ -318,8 +332,9 @@ impl Selector {
 }
 
 /// Returns an integer that orders values by magnitude.
-pub(super) fn magnitude(value: f64) -> u64 {
-    value.to_bits() & MAGNITUDE_MASK
+#[inline]
+pub(super) fn magnitude<T: Real>(value: T) -> u64 {
+    value.to_f64().to_bits() & MAGNITUDE_MASK
 }
 
 /// Writes the positions of the set bits to `positions`, in increasing order. `occupied` is a buffer.
@@ -361,7 +376,7 @@ fn set_bits(mask: &[u64], occupied: &mut Vec<u32>, positions: &mut Vec<u32>) {
 }
 
 /// Writes the upper 32 bits of each block's largest magnitude.
-fn block_maxima(values: &[f64], maxima: &mut Vec<u32>) {
+fn block_maxima<T: Real>(values: &[T], maxima: &mut Vec<u32>) {
     let blocks = values.as_chunks::<WORD_BITS>().0;
     maxima.resize(blocks.len(), 0);
     widest_call(
@@ -376,7 +391,7 @@ fn block_maxima(values: &[f64], maxima: &mut Vec<u32>) {
 }
 
 /// Marks the entries whose magnitude is at least `threshold`, and returns their number.
-fn mark(values: &[f64], threshold: u64, mask: &mut Vec<u64>) -> usize {
+fn mark<T: Real>(values: &[T], threshold: u64, mask: &mut Vec<u64>) -> usize {
     let (blocks, rest) = values.as_chunks::<WORD_BITS>();
     mask.resize(blocks.len() + 1, 0);
     // On long vectors, this pass is slower with AVX-512.
@@ -395,10 +410,10 @@ fn mark(values: &[f64], threshold: u64, mask: &mut Vec<u64>) -> usize {
 }
 
 /// Adds `factor` · `x` to `values`, and then marks them as [`mark`] does.
-fn add_and_mark(
-    factor: f64,
-    x: &[f64],
-    values: &mut [f64],
+fn add_and_mark<T: Real>(
+    factor: T,
+    x: &[T],
+    values: &mut [T],
     threshold: u64,
     mask: &mut Vec<u64>,
 ) -> usize {
@@ -406,7 +421,9 @@ fn add_and_mark(
     let (x_blocks, x_rest) = x.as_chunks::<WORD_BITS>();
     let (blocks, rest) = values.as_chunks_mut::<WORD_BITS>();
     mask.resize(blocks.len() + 1, 0);
-    axpy(factor, x_rest, rest);
+    for (value, x) in rest.iter_mut().zip(x_rest) {
+        *value += factor * *x;
+    }
     mask[blocks.len()] = mask_word(rest, threshold as i64);
 
     vectorised_call(
@@ -431,7 +448,7 @@ fn add_and_mark(
 }
 
 /// Marks the non-zero entries and the first `k`, which include the zeros that win a tie.
-fn mark_non_zeros(values: &[f64], k: usize, mask: &mut Vec<u64>) {
+fn mark_non_zeros<T: Real>(values: &[T], k: usize, mask: &mut Vec<u64>) {
     mark(values, 1, mask);
     mask[..k / WORD_BITS].fill(u64::MAX);
     mask[k / WORD_BITS] |= (1 << (k % WORD_BITS)) - 1;
@@ -444,7 +461,7 @@ fn mark_non_zeros(values: &[f64], k: usize, mask: &mut Vec<u64>) {
     reason = "must be inlined into code that is compiled for wider vectors"
 )]
 #[inline(always)]
-fn mask_word(block: &[f64], threshold: i64) -> u64 {
+fn mask_word<T: Real>(block: &[T], threshold: i64) -> u64 {
     let mut word = 0;
     for (lane, value) in block.iter().enumerate() {
         word |= u64::from(magnitude(*value) as i64 >= threshold) << lane;

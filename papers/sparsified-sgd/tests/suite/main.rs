@@ -1,6 +1,7 @@
 //! Input validation, data, and the method against closed forms and naive implementations.
 
 mod demo;
+mod in_place;
 mod kernels;
 mod measurements;
 mod method;

@@ -109,11 +109,13 @@ bench-search *ARGS:
 # Time the Python methods against their peers
 [private]
 bench-methods:
+    bash reproduce/extension/build
     PYTHONPATH=reproduce/python python3 reproduce/benchmarks/methods/run.py
 
 # Measure what the top-k hook costs in quality
 [private]
 bench-hook:
+    bash reproduce/extension/build
     PYTHONPATH=reproduce/python python3 reproduce/benchmarks/hook/run.py
 
 # Time a race, its rerun and one oracle call

@@ -1,6 +1,6 @@
 """The methods of the five core papers, for your own problem. See docs/methods.md.
 
-They run in NumPy, in this process. Only `TopKState` and `top_k_hook` import PyTorch.
+They run in this process, in NumPy and in the papers' Rust code. Only `TopKState` and `top_k_hook` import PyTorch.
 """
 
 from typing import TYPE_CHECKING

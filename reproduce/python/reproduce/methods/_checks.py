@@ -21,18 +21,19 @@ if TYPE_CHECKING:
 Array: TypeAlias = "NDArray[Any]"
 
 
-def real_array(name: str, value: Any, shape: tuple[int | None, ...] | None = None) -> Array:
-    """Converts an array, data frame, sparse matrix or tensor to float64. `None` in `shape` allows any length."""
+def real_array(name: str, value: Any, shape: tuple[int | None, ...] | None = None, dtype: Any = np.float64) -> Array:
+    """Converts an array, data frame, sparse matrix or tensor to `dtype`. `None` in `shape` allows any length."""
     if hasattr(value, "detach"):
         value = value.detach().cpu()
-        value = value.double() if value.is_floating_point() else value
+        if value.is_floating_point():
+            value = value.double() if dtype == np.float64 else value.float()
     elif hasattr(value, "toarray"):
         value = value.toarray()
     try:
         array = np.asarray(value)
         if value is None or array.dtype.kind == "c":
             raise TypeError("found None" if value is None else "found complex numbers")
-        array = array.astype(np.float64, copy=False)
+        array = array.astype(dtype, copy=False)
     except (TypeError, ValueError) as error:
         raise InputError(f"{name} must be an array of real numbers: {error}") from None
     if array.size == 0:

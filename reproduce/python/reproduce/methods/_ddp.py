@@ -15,7 +15,7 @@ from ._checks import warn
 from ._ddp_exchange import agree, gather_entries
 from ._ddp_model import Buckets, counts_joined_ranks, delayed_bytes, find_model, has_joined
 from ._ddp_residual import Residual
-from ._sparsified_sgd import top_k
+from ._sparsified_sgd import MAX_ENTRIES, top_k
 
 _SAVED_KEYS = ("rank", "world_size", "density", "shapes", "residual", "bytes_sent", "dense_bytes")
 _PICKLED_FIELDS = ("_density", "bytes_sent", "dense_bytes", "_pickled_by", "_needs_scaler")
@@ -252,7 +252,7 @@ def _check_position(saved: tuple[int, int], group: Any) -> None:
 
 
 def _select(values: torch.Tensor, k: int) -> torch.Tensor:
-    if values.device.type == "cpu":
+    if values.device.type == "cpu" and len(values) <= MAX_ENTRIES:
         return torch.from_numpy(top_k(values.numpy(), k))
     return values.abs().topk(k, sorted=False).indices
 

@@ -9,10 +9,15 @@ import numpy as np
 from .._program import InputError
 from ._active_set import RoundingError, dual_active_set
 from ._checks import Array, require, warn
+from ._extension import kernels
+from ._progress import show_progress
 from ._signed_rows import MAX_SMALL_SIDE, SignedRows
 from ._sparse_newton import SUSPECTS, augmented_lagrangian, has_contradiction
 
 MAX_PIVOTS = 30
+# Coordinate descent gives way to Newton steps unless it gains a digit in this many passes, on average.
+PASSES_PER_DIGIT = 250
+MAX_DIGITS = 10
 # The dense solver needs seconds for more rows and columns than this.
 MAX_QUICK_SIDE = 1000
 
@@ -62,7 +67,11 @@ def _standardise(rows: SignedRows, intercept: bool) -> SignedRows:
 def _solve(rows: SignedRows) -> Separator | None:
     """Returns the solution, or `None` if there is none."""
     if rows.is_sparse and min(rows.matrix.shape) > MAX_SMALL_SIDE:
-        if (estimate := augmented_lagrangian(rows)) is None:
+        if separator := _coordinate_descent(rows):
+            return separator
+        with show_progress("max_margin", "Newton steps") as progress:
+            estimate = augmented_lagrangian(rows, progress)
+        if estimate is None:
             return None
         if estimate.is_optimal:
             return Separator(estimate.weights, np.flatnonzero(estimate.multipliers))
@@ -79,6 +88,19 @@ def _solve(rows: SignedRows) -> Separator | None:
             return None
     solution = dual_active_set(rows)
     return None if solution is None else Separator(*solution)
+
+
+def _coordinate_descent(rows: SignedRows) -> Separator | None:
+    """Returns the solution if the paper's coordinate descent finds it soon, as it does for most texts."""
+    solver, digits = kernels.CoordinateDescent(rows.arrays), 1
+    with show_progress("max_margin", "passes") as progress:
+        while not solver.advance(rows.arrays, digits * PASSES_PER_DIGIT):
+            progress.advance(solver.passes - progress.count)
+            if solver.passes >= digits * PASSES_PER_DIGIT:
+                if digits > MAX_DIGITS or not solver.violation() <= 10.0**-digits:
+                    return None
+                digits += 1
+    return Separator(solver.weights(), np.flatnonzero(solver.multipliers()))
 
 
 def _block_pivoting(rows: SignedRows, gram: Array) -> tuple[Array, bool]:

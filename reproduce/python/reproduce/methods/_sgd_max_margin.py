@@ -4,15 +4,20 @@ from __future__ import annotations
 
 import math
 from dataclasses import dataclass, field
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 import numpy as np
 
-from .._program import InputError
-from ._checks import Array, check_integer, check_positive, finite_array
+from .._program import InputError, StrPath
+from ._checks import Array, check_integer, check_positive, finite_array, warn
 from ._hard_margin import separate
-from ._logistic_sgd import sgd
+from ._logistic_sgd import sgd, slices
+from ._plots import new_figure
+from ._progress import show_progress
 from ._signed_rows import SignedRows
+
+if TYPE_CHECKING:
+    from matplotlib.figure import Figure
 
 MAX_ITERATE_ENTRIES = 2**30
 
@@ -40,6 +45,21 @@ class MarginResult:
     step_limit_with_replacement: float
     """The same limit for batches that are sampled independently."""
 
+    def plot(self, path: StrPath | None = None) -> Figure:
+        """Draws each iterate's angle and margin, and saves the figure if a path is given."""
+        if len(self.iterates) == 0:
+            raise InputError("there are no iterates to plot; pass epochs or iterates to max_margin")
+        times, label = np.arange(1, len(self.iterates) + 1), "iterate" if self.step_size is None else "epoch"
+        with new_figure(path) as figure:
+            left, right = figure.subplots(1, 2)
+            left.semilogx(times, self.angles)
+            left.set(xlabel=label, ylabel="angle to the maximum-margin direction, in radians", ylim=(0, None))
+            right.semilogx(times, self.margins)
+            right.axhline(self.margin, color="black", linestyle="--", label="maximum margin")
+            right.set(xlabel=label, ylabel="margin")
+            right.legend()
+        return figure
+
 
 def max_margin(
     X: Any,
@@ -54,6 +74,8 @@ def max_margin(
     seed: int = 0,
 ) -> MarginResult:
     """Finds the exact maximum-margin direction, and compares SGD on the logistic loss, or your iterates, with it.
+
+    It warns if SGD's last iterate misclassifies a row.
 
     Args:
         X: One row of features per sample. A sparse matrix stays sparse.
@@ -83,10 +105,23 @@ def max_margin(
 
     if iterates is None:
         step_size = step_size or 1 / smoothness
-        path = sgd(rows, step_size, batch, epochs, np.random.default_rng(seed) if shuffle else None)
+        path = np.empty((epochs, dimension))
+        parts = sgd(rows, step_size, batch, path, np.random.default_rng(seed) if shuffle and epochs else None)
     else:
         step_size, path = None, _read_iterates(iterates, dimension)
-    angles, margins = _measure(path, rows.matrix, direction)
+        parts = slices(rows, path)
+    angles, margins = np.empty((2, len(path)))
+    with show_progress("max_margin", "epochs" if iterates is None else "iterates", len(path)) as progress:
+        for part in parts:
+            span = slice(progress.count, progress.count + len(part))
+            angles[span], margins[span] = _measure(part, rows.matrix, direction)
+            progress.advance(len(part))
+    if iterates is None and epochs and not margins[-1] > 0:
+        wrong = count - np.count_nonzero(rows.matrix @ path[-1] > 0)
+        warn(
+            f"SGD still misclassifies {wrong:,} of {count:,} rows after its last epoch, although `direction` "
+            "separates them; standardise the columns of X, or raise epochs"
+        )
     limit = margin / (2 * smoothness * sigma * (batches + sigma / margin))
     return MarginResult(
         direction=direction,
@@ -102,15 +137,15 @@ def max_margin(
 
 
 def _measure(path: Array, rows: Any, direction: Array) -> tuple[Array, Array]:
-    """Returns each iterate's angle and margin. It takes one iterate at a time, since the path can fill the memory."""
-    angles, margins = np.empty((2, len(path)))
-    with np.errstate(invalid="ignore"):
-        for t, w in enumerate(path):
-            unit = w / np.linalg.norm(w)
-            # Unlike the arc cosine, this is accurate for small angles.
-            angles[t] = 2 * math.atan2(np.linalg.norm(unit - direction), np.linalg.norm(unit + direction))
-            margins[t] = (rows @ unit).min()
-    return angles, margins
+    """Returns each iterate's angle and margin, or NaN for a zero iterate."""
+    norms = np.sqrt(np.einsum("ij,ij->i", path, path))
+    norms[norms == 0] = np.nan
+    angles = np.arccos(np.clip(path @ direction / norms, -1, 1))
+    # The arc cosine is inaccurate near 0 and π.
+    for t in np.flatnonzero(np.sin(angles) < 1e-3):
+        unit = path[t] / norms[t]
+        angles[t] = 2 * math.atan2(np.linalg.norm(unit - direction), np.linalg.norm(unit + direction))
+    return angles, np.ascontiguousarray(path @ rows.T).min(axis=1) / norms
 
 
 def _read_iterates(iterates: Any, dimension: int) -> Array:

@@ -36,8 +36,10 @@ class SignedRows:
         if not hasattr(X, "tocsr") or len(X.shape) != 2:
             X = finite_array("X", X, (None, None))
             if not _is_better_sparse(X):
-                signs = _signs(y, len(X))[:, None]
-                return cls(np.hstack([signs * X, signs]) if intercept else signs * X)
+                signs, matrix = _signs(y, len(X))[:, None], np.empty((len(X), X.shape[1] + bool(intercept)))
+                np.multiply(signs, X, out=matrix[:, : X.shape[1]])
+                matrix[:, X.shape[1] :] = signs
+                return cls(matrix)
         sparse = require("scipy.sparse", "a sparse X")
         X = sparse.csr_matrix(X)
         if X.dtype.kind == "c" or 0 in X.shape:
@@ -46,8 +48,23 @@ class SignedRows:
             entry = int(np.isfinite(X.data).argmin())
             index = [int(np.searchsorted(X.indptr, entry, side="right")) - 1, int(X.indices[entry])]
             raise InputError(f"X contains NaN or infinity, first at index {index}")
-        X = sparse.hstack([X, np.ones((X.shape[0], 1))], format="csr") if intercept else X
-        return cls(sparse.csr_matrix(sparse.diags(_signs(y, X.shape[0])) @ X, dtype=np.float64))
+        if intercept:
+            X = sparse.hstack([X, sparse.csr_matrix(np.ones((X.shape[0], 1)))], format="csr")
+        X = X.astype(np.float64)
+        X.data *= np.repeat(_signs(y, X.shape[0]), np.diff(X.indptr))
+        X.sum_duplicates()
+        X.eliminate_zeros()
+        return cls(X)
+
+    @cached_property
+    def arrays(self) -> tuple[int, Array, tuple[Array, Array] | None]:
+        """The matrix as the kernels take it."""
+        matrix = self.matrix
+        if not self.is_sparse:
+            return matrix.shape[1], matrix.ravel(), None
+        # SciPy would otherwise sort the entries later, but not the copy of their columns.
+        matrix.sum_duplicates()
+        return matrix.shape[1], matrix.data, (matrix.indptr.astype(np.uintp), matrix.indices.astype(np.uint32))
 
     @cached_property
     def gram(self) -> Array | None:
@@ -72,6 +89,15 @@ class SignedRows:
 def dense(matrix: Any) -> Array:
     """Returns a dense or sparse matrix as an array."""
     return matrix if isinstance(matrix, np.ndarray) else np.asarray(matrix.toarray())
+
+
+def without_empty_columns(matrix: Any) -> tuple[Any, Array]:
+    """Returns a CSR matrix without the columns that have no entry, and the indices of the others."""
+    is_used = np.zeros(matrix.shape[1], dtype=bool)
+    is_used[matrix.indices] = True
+    columns, indices = np.flatnonzero(is_used), np.empty(len(is_used), dtype=matrix.indices.dtype)
+    indices[columns] = np.arange(len(columns))
+    return type(matrix)((matrix.data, indices[matrix.indices], matrix.indptr), (matrix.shape[0], len(columns))), columns
 
 
 def _is_better_sparse(X: Array) -> bool:

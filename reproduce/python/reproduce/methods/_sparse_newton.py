@@ -14,7 +14,8 @@ import numpy as np
 
 from ._active_set import RoundingError, dual_active_set
 from ._checks import Array
-from ._signed_rows import SignedRows
+from ._progress import Progress
+from ._signed_rows import SignedRows, without_empty_columns
 
 MAX_NEWTON_STEPS = 400
 MAX_CG_STEPS = 1000
@@ -34,13 +35,13 @@ class Estimate(NamedTuple):
     is_optimal: bool
 
 
-def augmented_lagrangian(rows: SignedRows) -> Estimate | None:
+def augmented_lagrangian(rows: SignedRows, progress: Progress) -> Estimate | None:
     """Returns the best estimate, or `None` if some rows contradict each other."""
     if not rows.matrix.getnnz(axis=1).all():
         return None
     # The matrices below share arrays with this one, so SciPy must have no reason to sort them in place.
     rows.matrix.sum_duplicates()
-    matrix, columns = _without_empty_columns(rows.matrix)
+    matrix, columns = without_empty_columns(rows.matrix)
     # A column of much larger numbers, such as a text's length, would hide the others' gradient.
     scales = SignedRows(matrix).column_scales()
     factors = np.minimum(1, 10 * np.median(scales) / scales)
@@ -53,6 +54,7 @@ def augmented_lagrangian(rows: SignedRows) -> Estimate | None:
     u, multipliers, slack = np.zeros(len(columns)), np.zeros(len(norms)), targets
     penalty, last_error, updates, may_update, is_optimal = 1.0, math.inf, 0, False, False
     for _ in range(MAX_NEWTON_STEPS):
+        progress.advance()
         shifted = multipliers + penalty * slack
         proposed = np.maximum(shifted, 0)
         g, change = ridge * u - transposed @ proposed, proposed - multipliers
@@ -94,7 +96,7 @@ def has_contradiction(rows: SignedRows, multipliers: Array) -> bool:
 def _newton_step(support: Any, ridge: Array, penalty: float, g: Array, tolerance: float) -> Array:
     """Solves (diag(`ridge`) + σ AᵀA) x = −g by conjugate gradients, for the rows A of the support."""
     step = -g / ridge
-    support, columns = _without_empty_columns(support)
+    support, columns = without_empty_columns(support)
     transposed, ridge, residual = support.T, ridge[columns], -g[columns]
     x, direction, squares = np.zeros(len(columns)), residual.copy(), residual @ residual
     for _ in range(MAX_CG_STEPS):
@@ -126,15 +128,6 @@ def _line_search(shifted: Array, gains: Array, penalty: float, linear: float, sq
         if not low < length < high:
             length = (low + min(high, 2 * low + 1)) / 2
     return length
-
-
-def _without_empty_columns(matrix: Any) -> tuple[Any, Array]:
-    """Returns a CSR matrix without the columns that have no entry, and the indices of the others."""
-    is_used = np.zeros(matrix.shape[1], dtype=bool)
-    is_used[matrix.indices] = True
-    columns, indices = np.flatnonzero(is_used), np.empty(len(is_used), dtype=matrix.indices.dtype)
-    indices[columns] = np.arange(len(columns))
-    return type(matrix)((matrix.data, indices[matrix.indices], matrix.indptr), (matrix.shape[0], len(columns))), columns
 
 
 def _with_entries(matrix: Any, entries: Array) -> Any:

@@ -1,6 +1,8 @@
 """The maximum margin against scikit-learn and linear programming, and its input checks."""
 
 import tracemalloc
+import warnings
+from pathlib import Path
 
 import numpy as np
 import pandas as pd
@@ -8,12 +10,14 @@ import pytest
 from scipy import sparse
 from scipy.optimize import linprog, nnls
 from scipy.special import expit
-from sklearn.datasets import load_digits
+from sklearn.datasets import load_digits, load_wine
 from sklearn.feature_extraction.text import TfidfTransformer
 from sklearn.svm import SVC
 
 from reproduce import InputError
-from reproduce.methods import _hard_margin, _signed_rows, _sparse_newton, max_margin
+from reproduce.methods import _hard_margin, _logistic_sgd, _signed_rows, _sparse_newton, max_margin
+
+pytestmark = pytest.mark.filterwarnings("ignore:.*SGD still misclassifies")
 
 
 def test_the_direction_is_that_of_a_hard_margin_svm():
@@ -114,7 +118,11 @@ TEXT_FEATURES = {
 
 
 @pytest.mark.parametrize("features", TEXT_FEATURES)
-def test_short_texts_need_no_dense_solver(features, monkeypatch):
+@pytest.mark.parametrize("passes", [_hard_margin.PASSES_PER_DIGIT, 1])
+def test_short_texts_need_no_dense_solver(features, passes, monkeypatch):
+    monkeypatch.setattr(_hard_margin, "PASSES_PER_DIGIT", passes)  # With one pass, Newton steps take over.
+    if passes > 1 and features in ("counts", "TF-IDF"):
+        monkeypatch.delattr(_hard_margin, "augmented_lagrangian")
     monkeypatch.delattr(_hard_margin, "dual_active_set")
     monkeypatch.delattr(_hard_margin, "_block_pivoting")
     monkeypatch.setattr(_sparse_newton, "MAX_NEWTON_STEPS", 150)
@@ -142,6 +150,7 @@ def test_contradictory_short_texts_need_no_dense_solver(monkeypatch):
 def test_the_dense_solver_takes_over_with_a_warning(monkeypatch):
     X, y = short_texts(300)
     expected = max_margin(X, y, intercept=True, epochs=0)
+    monkeypatch.setattr(_hard_margin, "PASSES_PER_DIGIT", 1)
     monkeypatch.setattr(_sparse_newton, "MAX_NEWTON_STEPS", 2)
     monkeypatch.setattr(_hard_margin, "MAX_QUICK_SIDE", 100)
     with pytest.warns(UserWarning, match="continues with a dense solver"):
@@ -167,6 +176,49 @@ def test_sgd_is_the_plain_loop(batch, step_size, dimension, form):
         for rows in np.split(rng.permutation(y[:, None] * X), range(batch, len(X), batch)):
             w = w + step_size * expit(-rows @ w) @ rows
         np.testing.assert_allclose(iterate, w, rtol=0, atol=1e-10 * np.linalg.norm(w))
+
+
+def test_slices_and_memory_layouts_do_not_change_the_result(monkeypatch):
+    X = np.random.default_rng(0).normal(size=(30, 4)).round(1)
+    y, coo = X[:, 0] > -0.05, sparse.coo_matrix(X)
+    expected = max_margin(X, y, intercept=True, epochs=20)
+    # Each entry is stored as two halves, in descending order of the columns.
+    halves = np.repeat(X[:, ::-1] / 2, 2), np.tile([3, 3, 2, 2, 1, 1, 0, 0], 30), 8 * np.arange(31)
+    unsorted = sparse.csr_matrix(halves)
+    monkeypatch.setattr(_logistic_sgd, "SLICE_ENTRIES", 450)
+    for form in [np.asfortranarray(X), np.repeat(X, 2, axis=1)[:, ::2], X.astype(">f8"), coo, unsorted]:
+        result = max_margin(form, y, intercept=True, epochs=20)
+        for name in ("direction", "iterates", "angles", "margins"):
+            np.testing.assert_allclose(getattr(result, name), getattr(expected, name), rtol=0, atol=1e-10)
+    np.testing.assert_array_equal(unsorted.toarray(), X)
+    assert unsorted.nnz == 2 * X.size
+
+
+def test_a_last_iterate_that_misclassifies_rows_is_reported():
+    X, y = load_wine(return_X_y=True)
+    with pytest.warns(UserWarning, match="misclassifies .* of 178 rows.*standardise") as caught:
+        result = max_margin(X, y == 1, intercept=True)
+    wrong = np.sum((X @ result.iterates[-1, :-1] + result.iterates[-1, -1] > 0) != (y == 1))
+    assert f"misclassifies {wrong} of" in str(caught[0].message)
+    with warnings.catch_warnings():
+        warnings.simplefilter("error")
+        assert max_margin((X - X.mean(axis=0)) / X.std(axis=0), y == 1, intercept=True).margins[-1] > 0
+
+
+def test_the_plot_shows_angles_and_margins():
+    result = max_margin([[1], [3]], [0, 1], intercept=True)
+    left, right = result.plot("margin.png").axes
+    np.testing.assert_array_equal(
+        [left.lines[0].get_ydata(), right.lines[0].get_ydata()], [result.angles, result.margins]
+    )
+    assert Path("margin.png").is_file()
+    with pytest.raises(InputError, match="no iterates"):
+        max_margin([[1], [-1]], [0, 1], epochs=0).plot()
+
+
+def test_tiny_angles_are_accurate():
+    result = max_margin([[2, 0], [-3, 0]], [1, 0], [[1, 1e-12], [1, 2e-3]])
+    np.testing.assert_allclose(result.angles, np.arctan([1e-12, 2e-3]), rtol=1e-9)
 
 
 def test_your_own_iterates():

@@ -7,16 +7,17 @@ import numpy as np
 import pytest
 
 import reproduce
-from reproduce.methods import _progress, lpi_gd, mspd
+from reproduce.methods import _progress, lpi_gd, max_margin, mspd
 
 X = np.random.default_rng(0).normal(size=(1000, 3))
 CALLS = {
     "lpi_gd": lambda: lpi_gd(X[:, 0], lambda x, theta: theta - x, [0]),
+    "max_margin": lambda: max_margin(X, X[:, 0] > 0, epochs=2),
     "mspd": lambda: mspd([lambda x: x - 1] * 2, np.ones((2, 2)), dimension=1, radius=1, lipschitz=2, accuracy=0.5),
 }
 
 
-@pytest.mark.filterwarnings("ignore:LPI-GD saves nothing")
+@pytest.mark.filterwarnings("ignore:LPI-GD saves nothing", "ignore:.*SGD still misclassifies")
 @pytest.mark.parametrize("name", CALLS)
 @pytest.mark.parametrize("place", ["terminal", "notebook", "file"])
 def test_only_a_long_call_in_a_terminal_or_notebook_has_a_bar(name, place, capsys, monkeypatch):

@@ -72,6 +72,7 @@ def test_lpi_gd_accelerations(name):
     assert_allclose(lpi_history(rust, 2, name)[30], getattr(rust, name.replace("-", "_")), rtol=1e-10)
 
 
+@pytest.mark.filterwarnings("ignore:.*SGD still misclassifies")
 def test_sgd_max_margin():
     rust = vectors("sgd-max-margin", "cyclic")
     X = np.reshape(rust.inputs, (len(rust.labels), -1))

@@ -3,6 +3,7 @@
 import importlib.util
 import json
 import os
+import pickle
 import subprocess
 import sys
 from pathlib import Path
@@ -24,6 +25,40 @@ def test_selection_equals_a_stable_sort(size):
         order = np.argsort(-np.nan_to_num(np.abs(values), nan=np.inf), kind="stable")
         for k in [1, 7, 200, 2000, size, size + 1]:
             np.testing.assert_array_equal(methods.top_k(values, k), np.sort(order[:k]))
+
+
+@pytest.mark.parametrize("dtype", ["int8", "int64", "float16", "float32", ">f4", ">f8"])
+def test_selection_in_every_type(dtype):
+    values = np.array([5, 0, 127, 0, -128, 0, -6], dtype)
+    assert methods.top_k(values, 1).tolist() == [4] and methods.top_k(values[::2], 3).tolist() == [1, 2, 3]
+
+
+@pytest.mark.parametrize("dtype", [np.float32, np.float64])
+def test_error_feedback_is_the_plain_loop_in_the_gradients_precision(dtype):
+    worker, residual = methods.ErrorFeedback(20, 5000), np.zeros(5000, dtype)
+    gradients = np.random.default_rng(0).standard_normal((5000, 6), dtype).T
+    for step, gradient in enumerate(gradients):
+        residual += 0.1 * gradient
+        expected = np.sort(np.argsort(-np.abs(residual), kind="stable")[:20])
+        indices, values = worker.compress(0.1, gradient.copy() if step % 2 else gradient)
+        np.testing.assert_array_equal([indices, values], [expected, residual[expected]])
+        residual[expected] = 0
+        np.testing.assert_array_equal(worker.residual, residual)
+        assert values.dtype == worker.residual.dtype == dtype
+        worker = pickle.loads(pickle.dumps(worker)) if step == 3 else worker
+
+
+def test_a_residual_never_loses_digits():
+    worker = methods.ErrorFeedback(1, 2)
+    for gradient in (np.float32([4, 1]), np.array([4, 1e-12]), np.float32([4, 0])):
+        worker.compress(1, gradient)
+    assert worker.residual.tolist() == [0, 1 + 1e-12]
+
+
+def test_error_feedback_takes_tensors(torch):
+    for dtype, expected in [(torch.bfloat16, np.float32), (torch.float32, np.float32), (torch.float64, np.float64)]:
+        _, values = methods.ErrorFeedback(1, 2).compress(0.5, torch.tensor([1, -3], dtype=dtype, requires_grad=True))
+        assert values.tolist() == [-1.5] and values.dtype == expected
 
 
 @pytest.mark.parametrize(("gradient", "cause"), [([1, np.nan], r"NaN.*index \[1\]"), ([1], r"expected \(2,\)")])

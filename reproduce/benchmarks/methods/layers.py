@@ -3,10 +3,11 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from functools import partial
 
 import numpy as np
 from huggingface_hub import hf_hub_download
-from measure import Array, digits, ratio, table, timed
+from measure import Array, alternate, digits, ratio, table
 from scipy import spatial, stats
 
 from reproduce.methods import layer_smoothness, read_layers
@@ -48,7 +49,8 @@ def rows() -> Iterator[list[str]]:
         for name, patterns in tensors:
             factors = zip(*(read_layers(path, pattern) for pattern in patterns))
             layers = [layer[0] if len(layer) == 1 else layer[0] @ layer[1] for layer in factors]
-            (ours, result), (theirs, roughness) = timed(layer_smoothness, layers), timed(scipy_roughness, layers)
+            calls = partial(layer_smoothness, layers), partial(scipy_roughness, layers)
+            (ours, result), (theirs, roughness) = alternate(*calls)
             if abs(result.roughness - roughness) > 1e-9:
                 raise SystemExit(f"{model}, {name}: SciPy's roughness is {roughness}, not {result.roughness}")
             yield [

@@ -6,9 +6,9 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 
 import numpy as np
-from measure import Array, digits, ms, ratio, table, timed
+from measure import Array, alternate, digits, ms, ratio, table
 from scipy import optimize, special
-from sklearn.datasets import load_sample_image
+from sklearn.datasets import load_breast_cancer, load_sample_image
 from statsmodels import datasets
 
 from reproduce.methods import LpiResult, lpi_gd
@@ -84,6 +84,13 @@ def boxes(count: int, noise: float) -> Regression:
     return Regression(np.column_stack([sides, rng.random(count) < special.expit(5 * (size - 6.4))]))
 
 
+def tumours(copies: int) -> Regression:
+    """Predicts a diagnosis from a tumour's mean radius, in noisy copies of the rows."""
+    X, y = load_breast_cancer(return_X_y=True)
+    radii = np.random.default_rng(0).normal(np.tile(X[:, 0], copies), 0.1)
+    return Regression(np.column_stack([radii, np.tile(y, copies)]))
+
+
 def problems() -> Iterator[tuple[str, Regression]]:
     for features in (1, 2, 3):
         yield f"Gaussian features: {features}", logistic(100_000, features)
@@ -93,12 +100,13 @@ def problems() -> Iterator[tuple[str, Regression]]:
     pixels = load_sample_image("china.jpg").reshape(-1, 3).astype(float)
     yield "`randhie`, Poisson", Regression(visits[["disea", "mdvis"]].to_numpy(float), is_poisson=True)
     yield "`fair`", Regression(np.column_stack([affairs["age"], affairs["yrs_married"], affairs["affairs"] > 0]))
+    yield "`breast_cancer`, repeated", tumours(1000)
     yield "`china.jpg`", Regression(np.column_stack([pixels[:, 0], pixels[:, 2] > 127]))
 
 
 def compare(name: str, problem: Regression) -> list[str]:
-    (seconds, result), (passes, minimum) = timed(problem.lpi), problem.lbfgs()
-    pass_seconds, exact_passes = timed(problem.mean_gradient, problem.start + 0.01)[0], problem.exact_descent()
+    (seconds, result), (pass_seconds, _) = alternate(problem.lpi, lambda: problem.mean_gradient(problem.start + 0.01))
+    (passes, minimum), exact_passes = problem.lbfgs(), problem.exact_descent()
     count, excess = len(problem.data), problem.mean_loss(result.solution) - minimum
     if excess > ACCURACY:
         raise SystemExit(f"{name}: the excess loss is {excess:.1e}")

@@ -3,10 +3,11 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from functools import partial
 from typing import Any
 
 import numpy as np
-from measure import Array, digits, ms, ratio, table, timed
+from measure import Array, alternate, digits, ms, ratio, table
 from scipy import optimize, sparse
 from sklearn import datasets, linear_model, svm
 from sklearn.feature_extraction.text import TfidfTransformer
@@ -50,8 +51,10 @@ def texts() -> Iterator[tuple[str, Any, Array]]:
 
 
 def compare_on_texts(name: str, X: Any, y: Array) -> list[str]:
-    ours, result = timed(max_margin, X, y, intercept=True, epochs=0)
-    theirs, model = timed(svm.LinearSVC(C=1e4, loss="hinge", tol=1e-6, max_iter=100_000, random_state=0).fit, X, y)
+    model = svm.LinearSVC(C=1e4, loss="hinge", tol=1e-6, max_iter=100_000, random_state=0)
+    (ours, result), (theirs, _) = alternate(
+        partial(max_margin, X, y, intercept=True, epochs=0), partial(model.fit, X, y)
+    )
     margin = ((2 * y - 1) * model.decision_function(X)).min() / np.linalg.norm(np.append(model.coef_, model.intercept_))
     return row(name, X, ours, theirs, result.margin / margin)
 
@@ -69,32 +72,45 @@ def nnls_margin(X: Array, y: Array) -> float:
 
 
 def compare_solvers(name: str, X: Any, y: Array) -> list[str]:
-    ours, result = timed(max_margin, X, y, epochs=0)
-    theirs, margin = timed(nnls_margin, X.toarray() if sparse.issparse(X) else X, y)
+    peer = partial(nnls_margin, X.toarray() if sparse.issparse(X) else X, y)
+    (ours, result), (theirs, margin) = alternate(partial(max_margin, X, y, epochs=0), peer)
     return row(name, X, ours, theirs, result.margin / margin)
 
 
-def compare_sgd(count: int, dimension: int, epochs: int) -> list[str]:
-    X, y = gaussian(count, dimension)
-    solver, result = timed(max_margin, X, y, epochs=0)
-    ours = timed(max_margin, X, y, epochs=epochs)[0] - solver
+def sgd_problems() -> Iterator[tuple[str, Any, Array, int]]:
+    for count, dimension, epochs in [
+        (150, 4, 2000),
+        (2000, 10, 200),
+        (2000, 100, 200),
+        (400, 2000, 200),
+        (100_000, 20, 20),
+    ]:
+        yield ("Gaussian", *gaussian(count, dimension), epochs)
+    for count, epochs in [(2000, 300), (20_000, 200)]:
+        X, y = messages(count)
+        yield "Word counts", sparse.hstack([X, np.ones((count, 1))], format="csr"), y, epochs
+
+
+def compare_sgd(name: str, X: Any, y: Array, epochs: int) -> list[str]:
+    solve = partial(max_margin, X, y)
     settings = {"penalty": None, "fit_intercept": False, "learning_rate": "constant", "tol": None}
-    model = linear_model.SGDClassifier("log_loss", eta0=result.step_size, max_iter=epochs, **settings)
-    theirs, steps = timed(model.fit, X, y)[0], count * epochs
-    return [
-        f"{count:,} × {dimension:,}",
-        digits(1e6 * ours / steps),
-        ratio(ours, theirs),
-    ]
+    model = linear_model.SGDClassifier("log_loss", eta0=solve(epochs=0).step_size, max_iter=epochs, **settings)
+    (solver, _), (total, result), (theirs, _) = alternate(
+        partial(solve, epochs=0), partial(solve, epochs=epochs), partial(model.fit, X, y)
+    )
+    # The shuffles differ, so the weights agree only roughly.
+    if (difference := np.linalg.norm(result.iterates[-1] - model.coef_) / np.linalg.norm(model.coef_)) > 0.02:
+        raise SystemExit(f"{name}, {X.shape}: the weights differ from scikit-learn's by {difference:.1%}")
+    ours = total - solver
+    return [name, f"{X.shape[0]:,} × {X.shape[1]:,}", digits(1e6 * ours / (len(y) * epochs)), ratio(ours, theirs)]
 
 
 def tables() -> dict[str, str]:
     def header(peer: str) -> list[str]:
         return ["Data", "Shape", "Ours, ms", f"Ours ÷ `{peer}`", "Relative difference of margins"]
 
-    shapes = [(2000, 10, 100), (2000, 100, 200), (400, 2000, 200)]
     return {
         "margin": table(header("nnls"), (compare_solvers(*problem) for problem in problems())),
         "texts": table(header("LinearSVC"), (compare_on_texts(*problem) for problem in texts())),
-        "sgd": table(["Shape", "Ours, µs", "Ours ÷ scikit-learn"], (compare_sgd(*shape) for shape in shapes)),
+        "sgd": table(["Data", "Shape", "Ours, µs", "Ours ÷ scikit-learn"], (compare_sgd(*it) for it in sgd_problems())),
     }

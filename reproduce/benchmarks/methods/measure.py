@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import time
 from collections.abc import Iterable
+from functools import partial
 from typing import Any, Callable, TypeVar
 
 from numpy.typing import NDArray
@@ -11,15 +12,25 @@ from numpy.typing import NDArray
 T = TypeVar("T")
 Array = NDArray[Any]
 
+ROUNDS = 5
+
 
 def timed(function: Callable[..., T], *arguments: Any, **keywords: Any) -> tuple[float, T]:
     """Returns the least CPU time of five calls, or of as many as start within a CPU second, and the result."""
-    seconds: list[float] = []
-    while len(seconds) < 5 and sum(seconds) < 1:
-        start = time.process_time()
-        result = function(*arguments, **keywords)
-        seconds.append(time.process_time() - start)
-    return min(seconds), result
+    return alternate(partial(function, *arguments, **keywords))[0]
+
+
+def alternate(*calls: Callable[[], Any]) -> list[tuple[float, Any]]:
+    """Like `timed`, for calls that take turns, so that a change in the machine's speed affects them alike."""
+    seconds: list[list[float]] = [[] for _ in calls]
+    results: list[Any] = [None] * len(calls)
+    for _ in range(ROUNDS):
+        for index, call in enumerate(calls):
+            if sum(seconds[index]) < 1:
+                start = time.process_time()
+                results[index] = call()
+                seconds[index].append(time.process_time() - start)
+    return list(zip(map(min, seconds), results))
 
 
 def digits(value: float) -> str:

@@ -9,6 +9,7 @@ from importlib import metadata
 from pathlib import Path
 
 import decentralised
+import feedback
 import layers
 import lpi
 import margin
@@ -28,9 +29,10 @@ def machine() -> str:
 
 def main() -> None:
     warnings.filterwarnings("ignore", "LPI-GD saves nothing")
+    warnings.filterwarnings("ignore", ".*SGD still misclassifies")
     parts = {"machine": machine()}
     with threadpool_limits(1):
-        for tables in (lpi.tables, margin.tables, decentralised.tables, layers.tables):
+        for tables in (lpi.tables, margin.tables, feedback.tables, decentralised.tables, layers.tables):
             for name, table in tables().items():
                 print(table, end="\n\n", flush=True)
                 parts[name] = table

@@ -5,7 +5,7 @@
 //! detect that, because it runs beside the other crates' compilers. A macro in the program runs after all of them, and
 //! while Cargo still holds its lock.
 //!
-//! `README.md` describes the checks, and the formats that connect this crate with `harness-build` and `harness-cli`.
+//! `README.md` describes the checks, and the formats that connect this crate with `harness-build` and `harness-commands`.
 
 mod check;
 mod evidence;

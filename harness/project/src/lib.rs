@@ -37,7 +37,7 @@
 //!
 //! The main operations are [`Project::run`], [`Project::plan`], [`Project::frame`], [`Project::verify`],
 //! [`Project::compare`] and [`Project::export`]. The other methods and the public modules hold the individual steps,
-//! for tools that combine them differently, such as `harness-cli` and `harness-cluster`.
+//! for tools that combine them differently, such as `harness-commands` and `harness-cluster`.
 
 mod error;
 mod maintenance;

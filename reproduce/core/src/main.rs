@@ -2,9 +2,12 @@
 //! does not wait for the others to compile. It hands commands that need those over to `reproduce`, with which it shares
 //! all compiled crates and cached results.
 
+// The facts that the build script generates name their types through `harness_cli`.
+extern crate harness_commands as harness_cli;
+
 use std::process::ExitCode;
 
-use harness_cli::Paper;
+use harness_commands::Paper;
 
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
@@ -18,5 +21,5 @@ const PAPERS: &[&Paper] = &[
 ];
 
 fn main() -> ExitCode {
-    harness_cli::main_core(PAPERS, harness_cli::facts!())
+    harness_commands::main_core(PAPERS, harness_commands::facts!())
 }

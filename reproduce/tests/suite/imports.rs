@@ -117,7 +117,7 @@ fn a_cycle_through_nested_braces_is_found() {
 #[test]
 fn the_files_of_these_crates_have_no_cycles() {
     for name in [
-        "cli",
+        "commands",
         "cluster",
         "core",
         "performance",
@@ -159,7 +159,7 @@ fn only_the_root_of_the_project_crate_imports_maintenance() {
 fn only_one_judge_gives_verdicts_outside_the_core() {
     let mut callers = Vec::new();
     for name in [
-        "cli",
+        "commands",
         "cluster",
         "project",
         "race",
@@ -216,12 +216,12 @@ const CROSSINGS: &[(&str, &str)] = &[
     // Collect the comparison on the user's data, write its Parquet table, and name its curves.
     ("report", "collect frames page/plots"),
     // Print their results, create them and submit races.
-    ("cli", "summary verdicts commands/new args/cluster"),
+    ("commands", "summary verdicts commands/new args/cluster"),
 ];
 
 #[test]
 fn the_path_of_a_paper_meets_other_features_only_where_listed() {
-    for name in ["cli", "core", "project", "report"] {
+    for name in ["commands", "core", "project", "report"] {
         let rows = CROSSINGS.iter().filter(|row| row.0 == name);
         let listed = rows.flat_map(|row| row.1.split(' '));
         assert_eq!(

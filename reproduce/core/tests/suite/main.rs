@@ -5,7 +5,7 @@ mod handover;
 mod path;
 mod workspace;
 
-use harness_cli::Paper;
+use harness_commands::Paper;
 
 const PAPERS: &[&Paper] = &[
     &lpi_gd::PAPER,

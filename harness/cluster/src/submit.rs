@@ -7,7 +7,8 @@ use std::time::Duration;
 use std::{env, io};
 
 use anyhow::{Context as _, Result};
-use harness_project::selection::{planned, recheck_workers, select, work};
+use harness_project::planning::{planned, recheck_workers};
+use harness_project::selection::{select, work};
 use harness_project::{Project, RunRequest, own_data, usage_error, variant};
 use harness_scheduler::{Job, Plan};
 

@@ -40,44 +40,54 @@
 //! for tools that combine them differently, such as `harness-commands` and `harness-cluster`.
 
 mod error;
+pub mod execution;
+mod loading;
 mod maintenance;
 mod optional;
+pub mod own_data;
 mod publish;
 mod records;
+mod request;
+mod results;
 mod run;
+pub mod selection;
+mod staleness;
 pub mod text;
+pub mod variant;
 mod workspace;
 
 pub use error::{ErrorKind, error_text, unknown, usage_error};
 pub use harness_core::{Paper, Size};
 pub use harness_report::Format;
 pub use harness_scheduler::{BuildFacts, Finished, PaperFacts, Progress};
+pub use loading::featured::CORE;
 pub use maintenance::check::Checked;
 pub use maintenance::clean::Cleanup;
 pub use maintenance::held_out::{HeldOutOutcome, HeldOutPlan};
 pub use maintenance::stability::{FragileClaim, StabilityRequest};
 pub use maintenance::update::{UpdateRequest, Updated};
-pub use optional::{own_data, race};
+pub use optional::race;
 pub use polars;
 pub use polars::prelude::DataFrame;
 pub use publish::changes::Changes;
-pub use publish::compare::{
+pub use publish::overview::FRONT_PAGE;
+pub use publish::performance;
+pub use records::verdicts::Verdicts;
+pub use request::extension::{CheckedExtension, Extension};
+pub use request::{GeneratedManifest, RunRequest, TimingRounds, variant_name};
+pub use results::compare::{
     ChangedClaim, ChangedConclusion, ChangedEstimate, ChangedStatement, Comparison, DecidingTest,
     Regressions,
 };
-pub use publish::export::{ExportRequest, Exported};
-pub use publish::frame::write_csv;
-pub use publish::overview::FRONT_PAGE;
-pub use publish::performance;
-pub use publish::verdicts::Verdicts;
-pub use records::verify::{Verification, VerifyRequest};
+pub use results::export::{ExportRequest, Exported};
+pub use results::frame::write_csv;
+pub use results::verify::{Verification, VerifyRequest};
 pub use run::explain::Miss;
-pub use run::request::extension::{CheckedExtension, Extension};
-pub use run::request::{GeneratedManifest, RunRequest, axes, selection, variant_name};
-pub use run::timing::{TimingPlan, TimingRounds};
-pub use run::{PaperRun, Reference, RunOutcome, RunPlan, execution, variant};
+pub use run::timing::TimingPlan;
+pub use run::{PaperRun, Reference, RunOutcome, RunPlan, planning};
+pub use selection::axes;
+pub use staleness::cache;
 pub use workspace::config::{Config, Release};
-pub use workspace::featured::CORE;
 pub use workspace::observer::{Batch, Monitor, Observer, Purpose};
 pub use workspace::release::Installation;
 pub use workspace::{LoadedPaper, Project, experiment, layout, outline};

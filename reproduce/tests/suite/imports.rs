@@ -1,6 +1,7 @@
 //! Tests what ARCHITECTURE.md says about the imports between files.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::fs;
 
 use crate::world::{files, repository};
 
@@ -134,7 +135,7 @@ fn the_files_of_these_crates_have_no_cycles() {
 #[test]
 fn the_executor_knows_nothing_about_races_or_studies() {
     let sources = sources("project");
-    let executor = ["run", "execution", "executor"].map(str::to_owned).to_vec();
+    let executor = ["execution", "executor"].map(str::to_owned).to_vec();
     for module in reachable(&imports(&sources), &executor) {
         let is_excluded = |name: &String| ["maintenance", "race", "study"].contains(&name.as_str());
         assert!(!module.iter().any(is_excluded), "{module:?}");
@@ -144,15 +145,97 @@ fn the_executor_knows_nothing_about_races_or_studies() {
     }
 }
 
+/// The folders of `harness/project/src`, as its README lists them. Each may use only those before it.
+fn project_folders() -> Vec<String> {
+    let readme = fs::read_to_string(repository().join("harness/project/README.md"));
+    let readme = readme.expect("the crate has a README");
+    let table = readme
+        .lines()
+        .skip_while(|it| !it.starts_with("| In `src`"));
+    let rows = table.skip(2).take_while(|line| line.starts_with('|'));
+    let names = rows.filter_map(|row| row.split('`').nth(1));
+    names.map(str::to_owned).collect()
+}
+
+/// Adds the files that define the methods of `Project` that a file calls, since those need no import.
+fn add_method_calls(sources: &BTreeMap<Module, String>, imports: &mut Imports) {
+    let methods = |code: &str| -> Vec<String> {
+        let signatures = code.split(" fn ").skip(1);
+        let names = signatures.filter_map(|text| text.split(['(', '<']).next());
+        names.map(str::to_owned).collect()
+    };
+    let is_extension = |(_, code): &(&Module, &String)| code.contains("impl Project {");
+    for (owner, code) in sources.iter().filter(is_extension) {
+        let blocks = code.split("impl Project {").skip(1);
+        let names: Vec<String> = blocks.flat_map(|it| methods(block(it))).collect();
+        for (module, code) in sources {
+            let own = code.split("impl Project {").skip(1).map(block);
+            let own = own.collect::<String>().replace(' ', "");
+            let code = code.replace(' ', "");
+            let is_called = |name: &String| {
+                code.contains(&format!("project.{name}(")) || own.contains(&format!("self.{name}("))
+            };
+            if module != owner && names.iter().any(is_called) {
+                imports
+                    .entry(module.clone())
+                    .or_default()
+                    .insert(owner.clone());
+            }
+        }
+    }
+}
+
+/// Returns the rest of a block whose opening brace has been read.
+fn block(code: &str) -> &str {
+    let mut depth = 1;
+    let is_end = |c| {
+        depth += i32::from(c == '{') - i32::from(c == '}');
+        depth == 0
+    };
+    code.split(is_end).next().unwrap_or(code)
+}
+
+/// Lists the uses of a later folder. Files beside the folders come before all of them.
+fn uses_against_order(sources: &BTreeMap<Module, String>, order: &[String]) -> Vec<String> {
+    let mut imports = imports(sources);
+    add_method_calls(sources, &mut imports);
+    let rank = |module: &Module| order.iter().position(|name| module.first() == Some(name));
+
+    let mut found = Vec::new();
+    for (module, used) in imports.iter().filter(|(module, _)| !module.is_empty()) {
+        let later = used.iter().filter(|used| rank(used) > rank(module));
+        found.extend(later.map(|used| format!("{} uses {}", module.join("/"), used.join("/"))));
+    }
+    found
+}
+
 #[test]
-fn only_the_root_of_the_project_crate_imports_maintenance() {
-    let is_inside = |module: &Module| module.first().is_some_and(|name| name == "maintenance");
-    let mut imports = imports(&sources("project"));
-    assert!(imports.values().flatten().any(is_inside));
-    imports.retain(|module, used| {
-        !module.is_empty() && !is_inside(module) && used.iter().any(is_inside)
-    });
-    assert_eq!(imports, Imports::new());
+fn an_import_or_a_method_of_a_later_folder_is_found() {
+    let sources = [
+        ("a", "impl Project { fn f(&self) { self.h() } }"),
+        ("b", "use crate::{a::X, c::Y};"),
+        ("c", "impl Project { pub fn h(&self) { self.f() } }"),
+        ("shared", "fn g(project: &Project) { project    .f() }"),
+    ];
+    let sources = sources.map(|(name, code)| (vec![name.to_owned()], code.to_owned()));
+    let order = ["a", "b", "c"].map(str::to_owned);
+    assert_eq!(
+        uses_against_order(&sources.into(), &order),
+        ["a uses c", "b uses c", "shared uses a"]
+    );
+}
+
+#[test]
+fn each_folder_of_the_project_crate_uses_only_earlier_ones() {
+    let mut sources = sources("project");
+    let order = project_folders();
+    let folders = sources.keys().filter(|module| module.len() > 1);
+    let folders: BTreeSet<&String> = folders.map(|module| &module[0]).collect();
+    assert_eq!(folders, order.iter().collect(), "the table in its README");
+
+    // Races and studies are not yet ordered.
+    sources.retain(|module, _| module.first().is_none_or(|name| name != "optional"));
+    assert_eq!(uses_against_order(&sources, &order), [""; 0]);
 }
 
 #[test]
@@ -201,18 +284,15 @@ const CROSSINGS: &[(&str, &str)] = &[
     // Give the audit the range of each run's cost of reaching a target.
     ("core", "claims/bracket"),
     // Adds the user's data to a request's papers.
-    ("project", "run/request/selection"),
+    ("project", "selection"),
     // Gives the executor the `Hooks` of a race's entries: their saved trials, failure rule and scores.
-    ("project", "run/execution"),
+    ("project", "execution"),
     // Prepare the user's data, estimate a race's time, and list a script's runs and each run's inputs.
     ("project", "run/conclude run/inputs run/runner run/writing"),
     // Look up the cached results of a run on the user's data.
-    ("project", "run/explain records/staleness/warnings"),
+    ("project", "run/explain staleness/warnings"),
     // Ask which files and variables a script has read.
-    (
-        "project",
-        "records/staleness/cached_runs records/staleness/recording",
-    ),
+    ("project", "staleness/cached_runs staleness/recording"),
     // Collect the comparison on the user's data, write its Parquet table, and name its curves.
     ("report", "collect frames page/plots"),
     // Print their results, create them and submit races.

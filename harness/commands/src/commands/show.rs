@@ -7,7 +7,7 @@ use harness_core::manifest::{ExperimentSpec, Manifest, Study};
 use harness_core::seeds::{ROOT_SEED, Streams};
 use harness_core::{Axes, Cell, Size, Value, grid};
 use harness_project::axes::allowed_on;
-use harness_project::execution::stored;
+use harness_project::cache::stored;
 use harness_project::text::count;
 use harness_project::{LoadedPaper, Project, experiment, usage_error};
 use harness_scheduler::Work;

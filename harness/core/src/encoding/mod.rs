@@ -6,7 +6,7 @@
 //! strings are formatted by the standard library.
 //!
 //! To cover a new manifest key, append its text only if the key is set. The tests in
-//! `project/src/records/evidence/stored_digests` pin the resulting digests.
+//! `project/src/staleness/stored_digests` pin the resulting digests.
 
 mod model;
 

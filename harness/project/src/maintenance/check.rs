@@ -10,15 +10,16 @@ use harness_report::{Context, Report};
 
 use crate::maintenance::{held_out, requirements};
 use crate::optional::judge;
-use crate::publish::committed::{committed_claims, committed_folder};
+use crate::records::committed::{committed_claims, committed_folder};
+use crate::records::evidence::confirmation;
 use crate::records::evidence::stability::{self, TableState};
-use crate::records::evidence::{confirmation, recorded};
+use crate::records::native::{NATIVE_FILE, Samples};
 use crate::records::privacy::partial;
-use crate::records::staleness::change::{Change, Unknown};
-use crate::records::staleness::{Stamp, leaks, memo, messages, report_changes, version_leaks};
-use crate::records::verify::altered::{altered_files, remedy};
-use crate::records::verify::native::{NATIVE_FILE, Samples};
-use crate::records::verify::repetition;
+use crate::results::verify::altered::{altered_files, remedy};
+use crate::results::verify::repetition;
+use crate::staleness::change::{Change, Unknown};
+use crate::staleness::recorded;
+use crate::staleness::{Stamp, leaks, memo, messages, report_changes, version_leaks};
 use crate::workspace::layout::COMMITTED;
 use crate::workspace::{LoadedPaper, Project};
 

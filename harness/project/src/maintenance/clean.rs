@@ -14,12 +14,13 @@ use harness_scheduler::{Cleaned, Engine, Identity, Key, Store, Work, folder_size
 use harness_study::{count_outputs, remove_outputs};
 
 use crate::error::{error_text, usage_error};
-use crate::optional::own_data;
 use crate::optional::race::entries::journal;
-use crate::run::request::RunRequest;
-use crate::run::request::selection::{planned, select};
-use crate::run::variant;
-use crate::run::variant::VariantRecord;
+use crate::own_data;
+use crate::request::RunRequest;
+use crate::run::planning::planned;
+use crate::selection::select;
+use crate::variant;
+use crate::variant::VariantRecord;
 use crate::workspace::Project;
 use crate::workspace::layout::{VARIANTS, pending_plans};
 use crate::workspace::release::Installation;

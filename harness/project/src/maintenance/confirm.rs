@@ -13,11 +13,11 @@ use super::stability::execution::run_cells;
 use super::stability::{FragileClaim, StabilityRequest, missing_result};
 use crate::error::usage_error;
 use crate::optional::{findings, measure_claims};
-use crate::publish::committed::verdict_data;
 use crate::publish::render::render_again;
+use crate::records::committed::verdict_data;
+use crate::records::digest::cells;
 use crate::records::evidence::confirmation::{self, FOLDER, table_digest, table_path};
-use crate::records::evidence::digest::cells;
-use crate::records::staleness::warnings::require_current;
+use crate::staleness::warnings::require_current;
 use crate::workspace::writable::unwritable;
 use crate::workspace::{LoadedPaper, Project};
 

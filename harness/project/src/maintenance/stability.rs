@@ -12,20 +12,20 @@ use harness_report::{Report, Stability, Tally};
 use harness_scheduler::{Engine, Estimate, Execution, Work};
 
 use crate::error::usage_error;
+use crate::execution::estimates::estimate;
+use crate::execution::{execute, missing_data, threads};
 use crate::optional::measure_claims;
-use crate::publish::committed::{committed_folder, judged_seeds, measurements, stability_table};
 use crate::publish::render::render_again;
 use crate::publish::stability::pages;
-use crate::records::evidence::digest::{cells, digest, first_seed, is_current, without_controls};
-use crate::records::evidence::smoke::has_result;
+use crate::records::committed::{committed_folder, judged_seeds, measurements, stability_table};
+use crate::records::digest::{cells, digest, first_seed, is_current, without_controls};
 use crate::records::evidence::stability::{
     TableState, folder, stability_entry, table_state, write_table,
 };
 use crate::records::privacy::redaction::redact;
-use crate::records::staleness::warnings::require_current;
-use crate::run::execution::estimates::estimate;
-use crate::run::execution::{execute, missing_data, threads};
-use crate::run::request::selection::recheck;
+use crate::run::planning::recheck;
+use crate::staleness::smoke::has_result;
+use crate::staleness::warnings::require_current;
 use crate::workspace::layout::COMMITTED;
 use crate::workspace::observer::Purpose;
 use crate::workspace::writable::unwritable;

@@ -1,6 +1,5 @@
-//! The features that a run of a paper does not need: races, studies and the user's own data.
+//! The features that a run of a paper does not need: races and studies.
 
-pub mod own_data;
 pub mod race;
 pub(crate) mod study;
 

@@ -11,10 +11,10 @@ use harness_formats::claims;
 use harness_formats::outcomes::{self, CellRow};
 use harness_report::{Report, write_atomically};
 
-use crate::publish::inputs::Inputs;
-use crate::publish::same_results::{comparable, differing_tables, is_same_json};
-use crate::publish::verdicts::{Verdicts, parse_texts, parse_verdicts};
-use crate::records::staleness::manifest_copy;
+use crate::records::inputs::Inputs;
+use crate::records::manifest_copy;
+use crate::records::same_results::{comparable, differing_tables, is_same_json};
+use crate::records::verdicts::{Verdicts, parse_texts, parse_verdicts};
 use crate::workspace::Project;
 use crate::workspace::provenance::{committed_text, is_modified};
 

@@ -12,9 +12,9 @@ use harness_report::{Files, Report, Synced};
 use serde_json::Value;
 use walkdir::WalkDir;
 
-use crate::publish::committed::with_line_feeds;
-use crate::records::staleness::record;
-use crate::records::verify::native::NATIVE_FILE;
+use crate::records::committed::with_line_feeds;
+use crate::records::native::NATIVE_FILE;
+use crate::staleness::record;
 
 /// The name of the file that holds the digests.
 pub(crate) const FILE: &str = "digests.json";

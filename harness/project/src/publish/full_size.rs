@@ -11,10 +11,10 @@ use harness_core::manifest::Manifest;
 use harness_report::{Context, Provenance, Report};
 use harness_scheduler::Datasets;
 
+use crate::execution::threads;
 use crate::optional::judge;
-use crate::publish::committed::{committed_claims, committed_folder};
+use crate::records::committed::{committed_claims, committed_folder};
 use crate::records::evidence::held_out;
-use crate::run::execution::threads;
 use crate::workspace::layout::COMMITTED;
 use crate::workspace::{LoadedPaper, Project};
 

@@ -7,10 +7,10 @@ use harness_core::manifest::{ExperimentSpec, Manifest};
 use harness_core::tuning::{CANDIDATES, CHOICES};
 use harness_report::{Provenance, Report, write_atomically};
 
-use crate::publish::committed::committed_folder;
+use crate::records::committed::committed_folder;
 use crate::records::evidence::{on_request, stability};
-use crate::records::staleness::memo;
-use crate::records::staleness::recording::rewrite_report;
+use crate::staleness::memo;
+use crate::staleness::recording::rewrite_report;
 use crate::workspace::{LoadedPaper, Project};
 
 /// Removes such experiments from one report and its stability table. The full-size measurements of their claims are

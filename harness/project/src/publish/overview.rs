@@ -15,7 +15,7 @@ use harness_report::{
 use harness_scheduler::par_map;
 
 use crate::optional::judge;
-use crate::publish::committed::{committed_folder, context_of, other_seeds, write_or_check};
+use crate::records::committed::{committed_folder, context_of, other_seeds, write_or_check};
 use crate::workspace::layout::COMMITTED;
 use crate::workspace::{LoadedPaper, Project};
 

@@ -9,15 +9,15 @@ use harness_scheduler::par_map;
 
 use crate::error::usage_error;
 use crate::optional::report_kind;
-use crate::publish::committed::{
-    committed_folder, committed_origin, committed_results, other_seeds, write_or_check,
-};
 use crate::publish::digests::{self, alterations, stored_files, with_digests};
 use crate::publish::full_size::with_full_size;
 use crate::publish::overview::overview;
 use crate::publish::performance::performance_page;
-use crate::publish::untracked::{has_untracked_pages, is_page};
 use crate::publish::{on_request, stability};
+use crate::records::committed::{
+    committed_folder, committed_origin, committed_results, other_seeds, write_or_check,
+};
+use crate::records::untracked::{has_untracked_pages, is_page};
 use crate::workspace::layout::COMMITTED;
 use crate::workspace::{LoadedPaper, Project};
 

@@ -7,7 +7,7 @@ use anyhow::Result;
 use harness_core::Size;
 use harness_report::{SeedsByPaper, stability_page};
 
-use super::committed::{judged_seeds, write_or_check};
+use crate::records::committed::{judged_seeds, write_or_check};
 use crate::records::evidence::stability::{folder, stability_entry};
 use crate::workspace::Project;
 

@@ -12,20 +12,22 @@ use harness_scheduler::{Execution, join, par_map};
 
 use super::destination::Destination;
 use super::inputs::record_inputs;
+use super::latest;
 use super::outcome::{PaperRun, RunOutcome};
 use super::writing::WrittenReport;
-use crate::optional::own_data;
+use crate::execution::{Executed, threads};
+use crate::own_data;
 use crate::publish::changes::{Baseline, Changes};
 use crate::publish::full_size::quote_full_size;
-use crate::publish::latest;
-use crate::publish::pages::update_other_pages;
-use crate::records::evidence::smoke::SmokeDigests;
-use crate::records::evidence::{confirmation, recorded};
-use crate::records::staleness::manifest_copy;
-use crate::records::staleness::recording::record_smoke_results;
-use crate::run::execution::{Executed, threads};
-use crate::run::request::selection::{Selected, Selection};
-use crate::run::{timing, variant};
+use crate::records::evidence::confirmation;
+use crate::records::manifest_copy;
+use crate::records::timings;
+use crate::run::pages::update_other_pages;
+use crate::selection::{Selected, Selection};
+use crate::staleness::recorded;
+use crate::staleness::recording::record_smoke_results;
+use crate::staleness::smoke::SmokeDigests;
+use crate::variant;
 use crate::workspace::edits;
 use crate::workspace::provenance::cpu;
 
@@ -105,7 +107,7 @@ pub(super) fn conclude(
     for (paper, report) in finished.into_iter().zip(reports) {
         let report = report?;
         if request.is_variant() {
-            timing::stored::write(&report.folder, timings.get(paper.selected.paper.slug))?;
+            timings::write(&report.folder, timings.get(paper.selected.paper.slug))?;
         }
         let paper = run.conclude_paper(paper, report)?;
         have_passed &= has_passed(destination, &paper);
@@ -244,7 +246,7 @@ impl FinishedRun<'_> {
             request: (*request).clone(),
             size: request.size,
             folder: folder.clone(),
-            tables: has_tables.then(|| variant::named::tables_folder(project, request)),
+            tables: has_tables.then(|| variant::tables_folder(project, request)),
             summary,
             papers,
             is_success,

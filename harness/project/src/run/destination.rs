@@ -12,12 +12,12 @@ use harness_report::{Provenance, Report, Variant, check_place, is_same_file, loc
 use harness_scheduler::Plan;
 
 use crate::error::usage_error;
-use crate::publish::inputs::Inputs;
 use crate::records::evidence;
-use crate::run::request::RunRequest;
-use crate::run::request::selection::Selected;
-use crate::run::request::selection::Selection;
-use crate::run::variant;
+use crate::records::inputs::Inputs;
+use crate::request::RunRequest;
+use crate::selection::Selected;
+use crate::selection::Selection;
+use crate::variant;
 use crate::workspace::Project;
 use crate::workspace::layout::COMMITTED;
 use crate::workspace::writable::unwritable;
@@ -182,7 +182,7 @@ impl<'a> Destination<'a> {
 
     /// Returns the folder of a paper's Parquet tables.
     pub(super) fn tables_folder(&self, slug: &str) -> PathBuf {
-        variant::named::tables_folder(self.project, self.request).join(slug)
+        variant::tables_folder(self.project, self.request).join(slug)
     }
 }
 

@@ -3,9 +3,9 @@
 use anyhow::Result;
 use harness_scheduler::Explanation;
 
-use crate::optional::own_data;
-use crate::run::request::RunRequest;
-use crate::run::request::selection::{select, work};
+use crate::own_data;
+use crate::request::RunRequest;
+use crate::selection::{select, work};
 use crate::workspace::Project;
 
 /// A cell that has to run.

@@ -9,14 +9,14 @@ use harness_report::is_same_file;
 use harness_scheduler::Work;
 
 use super::destination::Destination;
-use crate::optional::own_data;
+use super::edited;
 use crate::optional::study::script::tracked_inputs;
-use crate::publish::inputs::{Inputs, options, with_digest};
-use crate::records::privacy::redaction::redact_inputs;
-use crate::records::staleness::recording::record_run;
-use crate::run::request::RunRequest;
-use crate::run::request::selection::Selected;
-use crate::run::variant;
+use crate::own_data;
+use crate::records::inputs::{Inputs, options, with_digest};
+use crate::request::RunRequest;
+use crate::selection::Selected;
+use crate::staleness::recording::record_run;
+use crate::variant;
 use crate::workspace::layout::COMMITTED;
 use crate::workspace::{Project, edits, typed_paths};
 
@@ -47,8 +47,8 @@ pub(super) fn record_inputs(
 
     let mut inputs = collect(project, request, &work)?;
     if request.is_variant() {
-        redact_inputs(project, slug, folder, &mut inputs.tracked);
-        variant::edited::add_to_page(project, slug, request, &inputs, folder)?;
+        edited::redact_tracked(project, slug, folder, &mut inputs);
+        edited::add_to_page(project, slug, request, &inputs, folder)?;
         return inputs.write(folder, folder);
     }
     if !is_same_file(folder, &project.own_reports(request.size).join(slug)) {

@@ -14,10 +14,10 @@ use harness_report::{
 use harness_scheduler::{Engine, Estimate, LastRun, Plan, Summary};
 use polars::prelude::DataFrame;
 
+use crate::execution::missing_data::{self, MissingData};
 use crate::publish::changes::Changes;
-use crate::publish::verdicts::Verdicts;
-use crate::run::execution::missing_data::{self, MissingData};
-use crate::run::request::RunRequest;
+use crate::records::verdicts::Verdicts;
+use crate::request::RunRequest;
 use crate::run::timing::TimingPlan;
 use crate::workspace::Project;
 

@@ -12,11 +12,11 @@ use serde_json::Value;
 use walkdir::WalkDir;
 
 use super::destination::Destination;
-use crate::publish::committed::committed_folder;
-use crate::publish::latest;
-use crate::records::evidence::smoke::has_result;
-use crate::run::variant::{self, PREFIX};
+use crate::records::committed::committed_folder;
+use crate::records::latest;
+use crate::staleness::smoke::has_result;
 use crate::text::count;
+use crate::variant::{self, PREFIX};
 use crate::workspace::gitignore::ignore_scratch;
 use crate::workspace::{typed_paths, versions};
 

@@ -16,14 +16,14 @@ use super::destination::Destination;
 use super::outcome::Reference;
 use crate::optional::study::script::write_runs;
 use crate::optional::{judge, report_kind};
-use crate::publish::committed::{committed_origin, context_of, methodology_link};
 use crate::publish::digests::{self, with_digests};
 use crate::publish::full_size::with_full_size;
+use crate::records::committed::{committed_origin, context_of, methodology_link};
+use crate::records::native;
 use crate::records::privacy::redaction::redact;
-use crate::records::staleness::messages::MAX_NAMES;
-use crate::records::verify::native;
-use crate::run::request::selection::Selected;
-use crate::run::variant;
+use crate::selection::Selected;
+use crate::staleness::messages::MAX_NAMES;
+use crate::variant;
 use crate::workspace::gitignore::ignore_scratch;
 
 /// A paper's written report.

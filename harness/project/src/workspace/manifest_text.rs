@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 use harness_core::{manifest, user_file};
 
 /// Reads a manifest together with the files that it includes.
-pub(super) fn whole_manifest(path: &Path) -> Result<String, String> {
+pub(crate) fn whole_manifest(path: &Path) -> Result<String, String> {
     manifest::join_files(manifest_text(path)?, |name| {
         let text = manifest_text(&path.with_file_name(name));
         text.map_err(|problem| format!("its included file {name}: {problem}"))

@@ -4,12 +4,11 @@ pub(crate) mod config;
 mod datasets;
 pub(crate) mod edits;
 mod engine;
-pub(crate) mod featured;
 pub(crate) mod git;
 pub(crate) mod gitignore;
 pub mod layout;
-mod loading;
 pub(crate) mod manifest_text;
+mod memo;
 pub(crate) mod observer;
 pub mod outline;
 mod papers;
@@ -20,7 +19,6 @@ pub(crate) mod release;
 pub(crate) mod scratch;
 mod source_files;
 pub(crate) mod typed_paths;
-mod uncompiled;
 mod unpack;
 pub(crate) mod versions;
 pub(crate) mod writable;
@@ -40,12 +38,11 @@ use harness_report::JudgedSeeds;
 use harness_scheduler::Work;
 
 use self::config::Config;
-
+use self::memo::Memos;
 use self::observer::Observer;
 use self::papers::{Papers, is_project};
 use self::release::Installation;
 use crate::error::{UsageError, unknown, usage_error};
-use crate::records::staleness::change::Change;
 
 /// Stability results by paper and size; `None` where none were measured.
 type SeedCache = BTreeMap<(String, Size), Option<Arc<JudgedSeeds>>>;
@@ -65,12 +62,12 @@ pub struct Project {
     pub(crate) opened: Instant,
     datasets: PathBuf,
     /// Papers with validated manifests, by slug.
-    loaded: Mutex<BTreeMap<&'static str, Loaded>>,
+    pub(crate) loaded: Mutex<BTreeMap<&'static str, Loaded>>,
     /// Manifest texts that were leaked, so that each is leaked only once.
-    texts: Mutex<Vec<&'static str>>,
+    pub(crate) texts: Mutex<Vec<&'static str>>,
     pub(crate) judged_seeds: Mutex<SeedCache>,
-    /// The changes since each full-size report, by slug.
-    pub(crate) full_size_changes: Mutex<BTreeMap<String, Vec<Change>>>,
+    /// The answers that other modules have computed.
+    pub(crate) memos: Memos,
     /// The `jobs` of the latest request. Any page may ask whether a report is current, and so start smoke cells.
     job_limit: Mutex<Option<u32>>,
 }
@@ -113,11 +110,11 @@ impl LoadedPaper {
 
 /// A paper as the project keeps it.
 #[derive(Clone, Debug)]
-struct Loaded {
+pub(crate) struct Loaded {
     /// The paper of its own run and pages.
-    own: LoadedPaper,
+    pub(crate) own: LoadedPaper,
     /// The manifest that also has the experiments that run only on request.
-    whole: Arc<Manifest>,
+    pub(crate) whole: Arc<Manifest>,
 }
 
 impl Project {
@@ -158,7 +155,7 @@ impl Project {
             loaded: Mutex::default(),
             texts: Mutex::default(),
             judged_seeds: Mutex::default(),
-            full_size_changes: Mutex::default(),
+            memos: Memos::default(),
             job_limit: Mutex::default(),
         })
     }
@@ -219,6 +216,11 @@ impl Project {
         } else {
             "reproduce"
         }
+    }
+
+    /// Returns the command that regenerates whatever is stale in a paper's reports.
+    pub fn refresh_command(&self, slug: &str) -> String {
+        format!("{} check {slug} --fix", self.call())
     }
 
     /// Returns the observer of this project.

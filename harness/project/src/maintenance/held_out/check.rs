@@ -8,7 +8,7 @@ use harness_report::held_out::{Entry, Summary};
 
 use super::{manifests, problems};
 use crate::error::error_text;
-use crate::optional::own_data::DataArgument;
+use crate::own_data::DataArgument;
 use crate::records::evidence::held_out::{FOLDER, replacing_file, table_path};
 use crate::records::evidence::held_out_files::HeldOutFiles;
 use crate::workspace::{LoadedPaper, Project};

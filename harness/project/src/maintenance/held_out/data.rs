@@ -9,8 +9,8 @@ use harness_report::write_atomically;
 use harness_scheduler::Datasets;
 
 use crate::maintenance::stability::STORE;
-use crate::optional::own_data::{self, link};
-use crate::run::request::RunRequest;
+use crate::own_data::{self, link};
+use crate::request::RunRequest;
 use crate::workspace::Project;
 use crate::workspace::layout::VARIANTS;
 

@@ -7,11 +7,11 @@ use harness_report::held_out::{LOOKS, at_look};
 use harness_scheduler::Work;
 
 use super::{Pending, SIZE, data, prepare_all};
+use crate::execution::estimates::estimate;
+use crate::execution::threads;
 use crate::maintenance::stability::{STORE, StabilityRequest};
-use crate::records::evidence::digest::cells;
+use crate::records::digest::cells;
 use crate::run::RunPlan;
-use crate::run::execution::estimates::estimate;
-use crate::run::execution::threads;
 use crate::workspace::{LoadedPaper, Project};
 
 /// The cells that one held-out problem needs.

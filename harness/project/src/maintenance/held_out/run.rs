@@ -17,7 +17,7 @@ use super::{Pending, Prepared, SIZE, data, publish};
 use crate::maintenance::stability::execution::run_cells;
 use crate::maintenance::stability::{STORE, missing_result};
 use crate::optional::{measure_claims, report_kind};
-use crate::records::evidence::digest::cells;
+use crate::records::digest::cells;
 use crate::records::evidence::held_out::{
     data_digest, definition_digest, measurements_digest, table_path,
 };

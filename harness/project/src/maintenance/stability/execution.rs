@@ -7,8 +7,8 @@ use harness_core::RunTable;
 use harness_scheduler::{Job, Work};
 
 use super::STORE;
-use crate::run::execution::{execute, missing_data, threads};
-use crate::run::request::selection::recheck;
+use crate::execution::{execute, missing_data, threads};
+use crate::run::planning::recheck;
 use crate::workspace::Project;
 use crate::workspace::observer::Purpose;
 

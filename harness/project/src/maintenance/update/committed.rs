@@ -8,10 +8,10 @@ use harness_core::manifest::{Manifest, join_files};
 use harness_report::{Provenance, Report};
 
 use crate::error::usage_error;
-use crate::records::staleness::definition::Definition;
-use crate::records::staleness::manifest_copy;
-use crate::records::staleness::record::{Record, RecordFile};
-use crate::records::verify::native::Samples;
+use crate::records::manifest_copy;
+use crate::records::native::Samples;
+use crate::staleness::definition::Definition;
+use crate::staleness::record::{Record, RecordFile};
 use crate::workspace::scratch::Scratch;
 use crate::workspace::{LoadedPaper, Project, git};
 

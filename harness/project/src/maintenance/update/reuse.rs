@@ -19,7 +19,7 @@ use harness_core::{Axes, Cell, Size, grid};
 use harness_report::Report;
 
 use super::committed::CommittedReport;
-use crate::publish::parts::{MeasurementSeries, PartName, ReportPart, parts};
+use crate::records::parts::{MeasurementSeries, PartName, ReportPart, parts};
 
 /// Smaller sizes are cheap enough to run whole.
 pub(super) const SIZE: Size = Size::Paper;

@@ -6,7 +6,7 @@ use harness_core::manifest::{Manifest, Race};
 use kit_race::Entry;
 
 use crate::error::usage_error;
-use crate::run::request::RunRequest;
+use crate::request::RunRequest;
 
 const STEPS_FACTOR: f64 = 8.0;
 

@@ -8,10 +8,10 @@ use harness_race::entries::cost::{seconds, text};
 use kit_race::names::RECIPE;
 
 use crate::error::usage_error;
+use crate::execution::threads;
 use crate::optional::race::entries::warn;
-use crate::run::execution::threads;
-use crate::run::request::RunRequest;
-use crate::run::request::selection::select;
+use crate::request::RunRequest;
+use crate::selection::select;
 use crate::workspace::Project;
 
 /// Leaves out the speed-ups, and then the slowest baselines, until a race on a workload fits into `minutes`. The

@@ -25,9 +25,9 @@ use kit_race::entry::Launch;
 use kit_race::names::{RECIPE, short_name};
 
 use crate::error::{unknown, usage_error};
-use crate::publish::inputs::with_digest;
+use crate::records::inputs::with_digest;
+use crate::request::{RunRequest, variant_name};
 use crate::run::RunOutcome;
-use crate::run::request::{RunRequest, variant_name};
 use crate::text::split;
 use crate::workspace::{LoadedPaper, Project};
 

@@ -15,11 +15,11 @@ use kit_race::entry::Probe;
 use kit_race::problem::inspect;
 
 use crate::error::usage_error;
-use crate::optional::own_data;
 use crate::optional::race::entries::journal::{RunCache, with_current_id};
 use crate::optional::race::entries::warn;
-use crate::run::request::RunRequest;
-use crate::run::request::selection::{Selected, select};
+use crate::own_data;
+use crate::request::RunRequest;
+use crate::selection::{Selected, select};
 use crate::workspace::Project;
 
 /// The frames of a probe. On a built-in problem they cover a whole run at size quick; a step of a

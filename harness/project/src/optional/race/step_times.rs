@@ -13,11 +13,11 @@ use harness_scheduler::{Identity, Work};
 use kit_race::names::{DIVERGED, FURTHER_RUNS, INITIAL_LOSS, Scalar, TUNED_ONCE};
 use kit_race::workload::{RunResult, result_key};
 
-use crate::optional::own_data;
 use crate::optional::race::entries::journal::RunCache;
-use crate::records::evidence::recorded;
+use crate::own_data;
+use crate::request::RunRequest;
 use crate::run::PaperRun;
-use crate::run::request::RunRequest;
+use crate::staleness::recorded;
 use crate::workspace::Project;
 
 impl Project {

@@ -10,11 +10,11 @@ use harness_core::{Cell, Run, RunTable, Size};
 use harness_report::{CellRow, Report};
 use harness_scheduler::{Component, Explanation, Reason, Work};
 
-use crate::publish::committed::committed_folder;
-use crate::records::evidence::smoke::has_result;
-use crate::records::staleness::change::is_stale;
-use crate::records::staleness::{Stamp, report_changes};
-use crate::run::execution::with_saved_runs;
+use crate::records::committed::committed_folder;
+use crate::staleness::cache::with_saved_runs;
+use crate::staleness::change::is_stale;
+use crate::staleness::smoke::has_result;
+use crate::staleness::{Stamp, report_changes};
 use crate::text::count;
 use crate::workspace::{LoadedPaper, Project};
 

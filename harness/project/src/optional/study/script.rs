@@ -9,9 +9,9 @@ use harness_report::ReportError;
 use harness_scheduler::Work;
 use harness_scheduler::source::{Source, Task};
 
-use crate::run::request::RunRequest;
-use crate::run::request::selection::Selected;
-use crate::run::variant::named::tables_folder;
+use crate::request::RunRequest;
+use crate::selection::Selected;
+use crate::variant::tables_folder;
 use crate::workspace::Project;
 
 /// The name of that table. It lies beside the Parquet tables rather than in the report, because it holds this machine's paths.

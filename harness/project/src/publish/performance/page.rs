@@ -11,7 +11,7 @@ use harness_performance::{instructions, peers, revisions, seconds as recorded};
 use harness_report::{Numbers, history_chart};
 
 use crate::error::usage_error;
-use crate::publish::committed::write_or_check;
+use crate::records::committed::write_or_check;
 use crate::workspace::Project;
 use crate::workspace::provenance::{commit_date, cpu, revision};
 

@@ -18,8 +18,8 @@ use harness_core::{Axes, Size};
 use harness_report::Stability;
 
 use crate::optional::findings;
-use crate::publish::committed::measurements;
-use crate::records::evidence::digest::{digest, without_controls};
+use crate::records::committed::measurements;
+use crate::records::digest::{digest, without_controls};
 use crate::workspace::{LoadedPaper, Project};
 
 /// The folder of the confirmations' tables, relative to the project's root.

@@ -14,9 +14,9 @@ use harness_study::is_code;
 use kit_files::axis::path_of;
 use walkdir::WalkDir;
 
-use crate::records::staleness::file_state;
-use crate::records::staleness::files::ProgramFiles;
-use crate::records::staleness::record::{FOLDER_DIGEST, FileDigests};
+use crate::records::file_state;
+use crate::records::file_state::{FOLDER_DIGEST, FileDigests};
+use crate::records::files::ProgramFiles;
 use crate::workspace::{Project, provenance};
 
 const PREFIX: &str = "file:";

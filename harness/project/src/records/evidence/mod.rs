@@ -1,22 +1,17 @@
-//! The evidence that is recorded beside the reports: confirmations, held-out runs, stability tables, smoke digests and
-//! recorded results. This module reads it, and decides whether it is current. `maintenance` runs what renews it.
+//! The evidence that is recorded beside the reports: confirmations, held-out runs and stability tables.
+//! This module reads it, and decides whether it is current. `maintenance` runs what renews it.
 
 pub(crate) mod confirmation;
-pub(crate) mod digest;
 pub(crate) mod held_out;
 pub(crate) mod held_out_files;
 pub(crate) mod on_request;
-pub(crate) mod recorded;
-pub(crate) mod smoke;
 pub(crate) mod stability;
-#[cfg(test)]
-mod stored_digests;
 
 use harness_core::Size;
 use harness_core::claims::{Evidence, Measurement};
 use harness_core::manifest::Manifest;
 
-use crate::publish::committed::measurements;
+use crate::records::committed::measurements;
 use crate::workspace::{LoadedPaper, Project};
 
 /// Reads a paper's evidence, and compares it with the full-size report on disk. `whole` also has the experiments that

@@ -9,9 +9,9 @@ use harness_core::claims::{self, Kind};
 use harness_core::manifest::Manifest;
 use harness_report::{Stability, StabilityEntry, write_atomically};
 
-use super::digest::{digest, is_current, without_controls};
 use crate::optional::findings;
-use crate::publish::committed::{judged_seeds, measurements, stability_table, verdict_data};
+use crate::records::committed::{judged_seeds, measurements, stability_table, verdict_data};
+use crate::records::digest::{digest, is_current, without_controls};
 use crate::workspace::{LoadedPaper, Project};
 
 /// Returns a paper's stability results; `None` if it has none or no report.

@@ -8,7 +8,7 @@ use harness_report::code;
 use walkdir::{DirEntry, WalkDir};
 
 use super::{canonical, repository};
-use crate::publish::untracked::{has_untracked_pages, is_page};
+use crate::records::untracked::{has_untracked_pages, is_page};
 use crate::workspace::git;
 
 /// The files without which a report cannot be read. A clone lacks them if they are ignored.

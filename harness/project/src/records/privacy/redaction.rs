@@ -89,14 +89,11 @@ pub(crate) fn remove_texts(report: &mut Report) {
 /// Removes private files and variables from the inputs that a variant records in `folder`.
 pub(crate) fn redact_inputs(
     project: &Project,
-    slug: &str,
+    manifest: &Manifest,
     folder: &Path,
     tracked: &mut BTreeMap<String, String>,
 ) {
-    if !tracked.is_empty()
-        && let Ok(paper) = project.load_one(slug)
-        && let Some(privacy) = Privacy::new(project, &paper.manifest, &folder.join("README.md"))
-    {
+    if let Some(privacy) = Privacy::new(project, manifest, &folder.join("README.md")) {
         let private = private_spellings(&privacy, tracked.keys().cloned().collect());
         tracked.retain(|name, _| !private.names.contains(name) && !privacy.is_generated(name));
     }

@@ -13,7 +13,7 @@ use harness_race::entries::{Entrants, unify_scores};
 use harness_scheduler::{Plan, Progress};
 use kit_race::Entry;
 
-use crate::run::execution::executor::Hooks;
+use crate::execution::executor::Hooks;
 use crate::workspace::Project;
 use crate::workspace::observer::Batch;
 

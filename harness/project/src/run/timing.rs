@@ -1,0 +1,229 @@
+//! Times a run: `--time`.
+//!
+//! `variant::time` adds the running time to the experiments' targets, figures and tables. After the ordinary run, this
+//! module replays the cells that those read. `records::timings` keeps the times beside the report, for an export.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use anyhow::{Result, anyhow};
+use harness_core::run::has_results;
+use harness_core::timing::{Timings, timed_cells};
+use harness_core::{Cell, RunTable};
+use harness_scheduler::{Engine, Misuse, Plan, ReplayError, ReplayOptions};
+
+use crate::error::{Interrupted, UsageError};
+use crate::request::RunRequest;
+use crate::request::TimingRounds;
+use crate::selection::{Selection, work};
+use crate::text::{approximate_time, count};
+use crate::workspace::Project;
+use crate::workspace::observer::{Batch, Purpose};
+use crate::workspace::provenance::cpu;
+
+/// The rounds of an experiment with one replicate, whose confidence intervals are over them.
+const ROUNDS_ALONE: u32 = 15;
+/// The rounds of an experiment with several replicates, which only steady each replicate's time.
+const ROUNDS_PER_REPLICATE: u32 = 3;
+/// The time beyond which a run takes fewer rounds, unless the user has chosen their number.
+const BUDGET: Duration = Duration::from_mins(1);
+
+/// The replays that a timed run will make.
+#[derive(Clone, Copy, Debug)]
+#[non_exhaustive]
+pub struct TimingPlan {
+    /// The number of cells.
+    pub cells: usize,
+    /// The number of rounds after the warm-up.
+    pub rounds: u32,
+    /// The expected time of one round; `None` if a cell has no estimate.
+    round: Option<Duration>,
+}
+
+impl TimingPlan {
+    /// Plans the replays before the cells have run; `None` if the request is not timed.
+    pub(super) fn before_run(
+        selection: &Selection,
+        request: &RunRequest,
+        plan: &Plan<'_>,
+    ) -> Option<Self> {
+        let asked = request.time?;
+        let papers = selection.papers.iter();
+        let mut cells: Vec<Cell> = papers
+            .flat_map(|paper| timed_cells(&paper.manifest, request.size, None))
+            .collect();
+        cells.sort();
+        let jobs = plan.jobs().iter();
+        let jobs = jobs.filter(|job| cells.binary_search(&job.cell).is_ok());
+        let estimates: Vec<_> = jobs.map(|job| job.estimate).collect();
+        Some(Self::new(selection, request, asked, &estimates))
+    }
+
+    fn new(
+        selection: &Selection,
+        request: &RunRequest,
+        asked: TimingRounds,
+        estimates: &[Option<Duration>],
+    ) -> Self {
+        let round: Option<Duration> = estimates.iter().copied().sum();
+        let mut specs = selection
+            .papers
+            .iter()
+            .flat_map(|it| &it.manifest.experiments);
+        let wanted = if specs.any(|spec| *spec.replicates.at(request.size) == 1) {
+            ROUNDS_ALONE
+        } else {
+            ROUNDS_PER_REPLICATE
+        };
+        let affordable = round.map_or(wanted, |round| BUDGET.div_duration_f64(round) as u32);
+        Self {
+            cells: estimates.len(),
+            rounds: match asked {
+                TimingRounds::Automatic => affordable.clamp(1, wanted),
+                TimingRounds::Exactly(rounds) => rounds.get(),
+            },
+            round,
+        }
+    }
+
+    /// Says what the timing does, and how long it takes.
+    pub fn describe(&self) -> String {
+        let time = self
+            .round
+            .map(|round| round.saturating_mul(self.rounds.saturating_add(1)));
+        format!(
+            "timing {}, one at a time: a warm-up and {}, {}",
+            count(self.cells, "cell"),
+            count(self.rounds as usize, "round"),
+            time.map_or("no time estimate yet".to_owned(), |time| {
+                format!("about {}", approximate_time(time))
+            })
+        )
+    }
+}
+
+/// Replays the finished cells of a timed request, and adds the times to their runs. Returns the times by paper.
+pub(super) fn time(
+    project: &Project,
+    engine: &Engine,
+    request: &RunRequest,
+    selection: &mut Selection,
+    tables: &mut BTreeMap<String, RunTable>,
+) -> Result<BTreeMap<String, Timings>> {
+    let Some(asked) = request.time else {
+        return Ok(BTreeMap::new());
+    };
+    let cells = selection.papers.iter().map(|paper| {
+        let runs = tables.get(paper.paper.slug);
+        let mut cells = timed_cells(&paper.manifest, request.size, runs);
+        let run = |cell: &Cell| runs?.get(cell).map(|run| has_results(&run.outcome));
+        cells.retain(|cell| run(cell) == Some(true));
+        cells
+    });
+    let plan = engine.plan(work(selection, cells.collect()))?;
+    let estimates: Vec<_> = plan.jobs().iter().map(|job| job.estimate).collect();
+    let timing = TimingPlan::new(selection, request, asked, &estimates);
+
+    let rounds = timing.rounds;
+    let mut monitor = project.observer().monitor(&Batch {
+        plan: &plan,
+        jobs: 1,
+        purpose: Purpose::Timing { rounds },
+        store: &project.store(),
+        notes: &[timing.describe()],
+    });
+    let options = ReplayOptions {
+        rounds,
+        expected: tables,
+        stop: monitor.stop_flag(),
+        progress: &*monitor,
+    };
+    let replays = engine.replay(&plan, options);
+    monitor.end(replays.is_err());
+    drop(plan);
+    let replays = replays.map_err(|error| explain(project, selection, error))?;
+
+    let processor = cpu();
+    let mut all = BTreeMap::new();
+    for paper in &mut selection.papers {
+        let slug = paper.paper.slug;
+        let timings = replays.timings(slug, rounds, &processor);
+        if let Some(runs) = tables.get_mut(slug) {
+            timings.apply(&mut paper.manifest, request.size, runs);
+        }
+        all.insert(slug.to_owned(), timings);
+    }
+    Ok(all)
+}
+
+/// Says why the cells could not be timed, and what to do about it.
+fn explain(project: &Project, selection: &Selection, error: ReplayError) -> anyhow::Error {
+    match error {
+        ReplayError::Interrupted => {
+            let message = "interrupted while timing; the results are cached, so the same command only repeats the timing";
+            Interrupted(message.to_owned()).into()
+        }
+        ReplayError::Failed(cell, message) => anyhow!("the replay of {cell} failed: {message}"),
+        ReplayError::Differs(cell, what) => anyhow!("{}", unrepeatable(&cell, &what)),
+        ReplayError::Marks(cell, misuse) => {
+            UsageError(describe_misuse(project, selection, &cell, misuse)).into()
+        }
+    }
+}
+
+/// Says that a metric, or the outcome, differs between two runs of a cell.
+pub(crate) fn unrepeatable(cell: &Cell, what: &str) -> String {
+    format!(
+        "{what} differs between two runs of {cell}; a result must not depend on the clock, on threads or on unseeded \
+         random numbers. To compare running times, record no time, mark the method's work with `cell.timed`, and run \
+         with `--time`"
+    )
+}
+
+fn describe_misuse(
+    project: &Project,
+    selection: &Selection,
+    cell: &Cell,
+    misuse: Misuse,
+) -> String {
+    let mut papers = selection.papers.iter().map(|paper| &paper.manifest);
+    let manifest = papers.find(|manifest| *manifest.paper.slug == *cell.paper);
+    let is_worker = manifest.is_some_and(|manifest| manifest.worker.is_some());
+    let mark = if is_worker {
+        "`with cell.timed():`"
+    } else {
+        "`cell.timed(|| …)`"
+    };
+
+    match misuse {
+        Misuse::NoMarks => {
+            let mut remedy = format!("put the method's set-up and steps in {mark}");
+            if is_worker {
+                let call = project.call();
+                remedy += &format!(
+                    ". If your worker.py has no `timed`, replace it by the one that `{call} new starter --python` writes"
+                );
+            }
+            let experiments = selection
+                .papers
+                .iter()
+                .flat_map(|it| &it.manifest.experiments);
+            if experiments.count() > 1 {
+                remedy += ". To time only one experiment, name it, as in PAPER/EXPERIMENT";
+            }
+            format!(
+                "--time: {cell} marks no work, and the time of a whole cell would include its evaluation; {remedy}"
+            )
+        }
+        Misuse::RecordsInside => format!(
+            "--time: {cell} records metrics inside {mark}, so their evaluation would be counted; mark the set-up and \
+             each step, and evaluate between the marks"
+        ),
+        Misuse::UnmarkedSteps => format!(
+            "--time: {cell} marks no work between its checkpoints, although its metrics change; put each step in {mark} too"
+        ),
+        Misuse::InvalidTimes => format!(
+            "--time: the times of {cell} do not follow its steps; record the metrics of each step before the next step"
+        ),
+    }
+}

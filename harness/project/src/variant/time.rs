@@ -1,0 +1,97 @@
+//! Adds the running time to a manifest, so that a timed run shows it without further keys.
+
+use anyhow::Result;
+use harness_core::manifest::{
+    ExperimentSpec, Figure, FigureX, Manifest, SECONDS, Seconds, TableSpec,
+};
+
+use super::sweep::times;
+use crate::error::usage_error;
+use crate::request::RunRequest;
+use crate::variant::figures::{default_figure, show_swept_values};
+
+/// Gives each experiment the metric `seconds`, its targets and curves in seconds, and a table of the times.
+pub(crate) fn add_time(manifest: &mut Manifest, request: &RunRequest) -> Result<()> {
+    let slug = &manifest.paper.slug;
+    if !manifest.is_paper() {
+        return usage_error(format!(
+            "--time: {slug} is a race or a study, whose work is not marked; omit --time. A study can compare a time \
+             that its script logs"
+        ));
+    }
+
+    for spec in &mut manifest.experiments {
+        if spec.seconds == Seconds::Unavailable {
+            return usage_error(format!(
+                "--time: {slug}/{} records a metric called `{SECONDS}`, which is also the name of the running time; \
+                 rename that metric, or omit --time",
+                spec.name
+            ));
+        }
+        spec.declare_time();
+        add_figures(spec, request);
+        add_table(spec, request);
+    }
+    Ok(())
+}
+
+/// Draws each curve against seconds, unless a figure already shows times. Without curves, it draws the time itself.
+fn add_figures(spec: &mut ExperimentSpec, request: &RunRequest) {
+    if spec.figures.iter().any(|figure| spec.draws_time(figure)) {
+        return;
+    }
+    let mut models = spec.figures.clone();
+    models.retain(|figure| figure.with.is_empty() && !figure.is_over_scalar(spec));
+    if models.is_empty() {
+        models.extend(default_figure(spec, request));
+    }
+
+    let is_curve = |figure: &Figure| !matches!(figure.x, FigureX::Axis(_));
+    let has_curves = models.iter().any(is_curve);
+    let mut twins: Vec<Figure> = Vec::new();
+    for model in models.into_iter().filter(|it| is_curve(it) == has_curves) {
+        let twin = in_seconds(model, has_curves);
+        let is_same = |other: &Figure| {
+            (&other.x, &other.y, &other.select) == (&twin.x, &twin.y, &twin.select)
+        };
+        if !twins.iter().any(is_same) && spec.figures.iter().all(|it| it.id != twin.id) {
+            twins.push(twin);
+        }
+    }
+    spec.figures.extend(twins);
+}
+
+/// Returns a figure with the time on its horizontal axis if it shows a curve, and otherwise on its vertical one.
+/// Predictions and reference lines are left out, because they are in other units.
+fn in_seconds(model: Figure, is_curve: bool) -> Figure {
+    let mut figure = Figure {
+        id: format!("{}-{SECONDS}", model.id),
+        overlays: Vec::new(),
+        lines: Vec::new(),
+        caption: String::new(),
+        ..model
+    };
+    if is_curve {
+        figure.x = FigureX::Metric(SECONDS.to_owned());
+        SECONDS.clone_into(&mut figure.x_label);
+        figure.x_limits = None;
+    } else {
+        SECONDS.clone_into(&mut figure.y);
+        SECONDS.clone_into(&mut figure.y_label);
+        (figure.y_limits, figure.y_log) = (None, true);
+    }
+    figure.title = format!("{} against {}", figure.y_label, figure.x_label);
+    figure
+}
+
+fn add_table(spec: &mut ExperimentSpec, request: &RunRequest) {
+    let mut table = TableSpec {
+        id: "running-time".to_owned(),
+        title: "Running time".to_owned(),
+        metrics: times(spec),
+        ..TableSpec::default()
+    };
+    show_swept_values(&mut table, spec, request);
+    spec.tables.retain(|other| other.id != table.id);
+    spec.tables.push(table);
+}

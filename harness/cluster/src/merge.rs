@@ -24,12 +24,9 @@ impl<'a> Merger<'a> {
     pub fn open(project: &'a Project, plan: Option<&Path>, allow_mixed: bool) -> Result<Self> {
         let store = project.store();
         let submitted = plan.map(|path| SubmittedPlan::read(project, path, allow_mixed));
-        let mut submitted = submitted.transpose()?;
-        let datasets = match &mut submitted {
-            Some(submitted) => {
-                submitted.request.allow_mixed |= allow_mixed;
-                own_data::datasets(project, &store, &submitted.request)?
-            }
+        let submitted = submitted.transpose()?;
+        let datasets = match &submitted {
+            Some(submitted) => own_data::datasets(project, &store, &submitted.request)?,
             None => project.datasets(),
         };
 
@@ -80,7 +77,7 @@ impl<'a> Merger<'a> {
         check_complete(self.project, &self.engine, &submitted)?;
         drop(self.engine);
 
-        let mut request = submitted.request.clone();
+        let mut request = submitted.request.options();
         // The nodes have just computed these results, and this machine may round differently.
         request.trust_cache = true;
         let outcome = run(&request)?;

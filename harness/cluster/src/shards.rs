@@ -13,7 +13,7 @@ use std::str::FromStr;
 use anyhow::{Context as _, Result};
 use harness_core::Cell;
 use harness_project::layout::SHARDS;
-use harness_project::{Project, RunRequest, usage_error};
+use harness_project::{ParsedRequest, Project, RunRequest, usage_error};
 use harness_report::write_atomically;
 use serde_json::{Value, json};
 
@@ -68,7 +68,7 @@ impl fmt::Display for Shard {
 /// A plan as it was submitted.
 pub(super) struct SubmittedPlan {
     path: PathBuf,
-    pub(super) request: RunRequest,
+    pub(super) request: ParsedRequest,
     /// The space-separated cell ids of each shard.
     pub(super) shards: Vec<String>,
 }
@@ -157,9 +157,11 @@ impl SubmittedPlan {
         }
 
         let words = words.iter().filter_map(Value::as_str).map(str::to_owned);
+        let mut options = RunRequest::from_words(words)?;
+        options.allow_mixed |= allow_mixed;
         Ok(Self {
             path: path.to_owned(),
-            request: RunRequest::from_words(words)?,
+            request: ParsedRequest::new(options),
             shards: lines.map(str::to_owned).collect(),
         })
     }

@@ -9,7 +9,7 @@ use std::{env, io};
 use anyhow::{Context as _, Result};
 use harness_project::planning::{planned, recheck_workers};
 use harness_project::selection::{select, work};
-use harness_project::{Project, RunRequest, own_data, usage_error, variant};
+use harness_project::{ParsedRequest, Project, RunRequest, own_data, usage_error, variant};
 use harness_scheduler::{Job, Plan};
 
 use super::jobs::JobSettings;
@@ -74,11 +74,13 @@ pub fn submit(project: &Project, request: &SubmitRequest) -> Result<Submission> 
     }
 
     let program = program_file()?;
-    let mut run = request.run.resolved()?;
+    let typed = request.run.parse()?;
     let store = absolute(project.store())?;
-    let datasets = own_data::datasets(project, &store, &run)?;
+    let datasets = own_data::datasets(project, &store, &typed)?;
     // Every node reads the copies made here.
-    run.data = own_data::copies(&datasets, &run)?;
+    let mut options = typed.options();
+    options.data = own_data::copies(&datasets, &typed)?;
+    let run = ParsedRequest::new(options);
     let mut engine = project.engine(&store, &datasets)?;
     if engine.store().is_temporary() {
         return usage_error(

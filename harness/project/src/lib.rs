@@ -74,7 +74,7 @@ pub use publish::overview::FRONT_PAGE;
 pub use publish::performance;
 pub use records::verdicts::Verdicts;
 pub use request::extension::{CheckedExtension, Extension};
-pub use request::{GeneratedManifest, RunRequest, TimingRounds, variant_name};
+pub use request::{GeneratedManifest, ParsedRequest, RunRequest, TimingRounds, variant_name};
 pub use results::compare::{
     ChangedClaim, ChangedConclusion, ChangedEstimate, ChangedStatement, Comparison, DecidingTest,
     Regressions,

@@ -3,7 +3,7 @@
 use anyhow::{Result, bail};
 use harness_project::race::{Leaderboard, curves};
 use harness_project::text::approximate_time;
-use harness_project::{PaperRun, Project, RunRequest, Size};
+use harness_project::{PaperRun, ParsedRequest, Project, RunRequest, Size};
 use harness_race::{Standing, StepTimes, settings, trials};
 use serde_json::{Value, json};
 
@@ -80,7 +80,7 @@ pub(crate) fn race(session: &Session, arguments: RaceArguments) -> Result<Status
     lines.push(report_line(project, &race.run, paper));
 
     let value = if session.json {
-        document(project, &race.run, paper, &board)?
+        document(project, &outcome.request, paper, &board)?
     } else {
         Value::Null
     };
@@ -105,7 +105,7 @@ fn report_line(project: &Project, request: &RunRequest, paper: &PaperRun) -> Str
 /// Returns the output of `--json`.
 fn document(
     project: &Project,
-    request: &RunRequest,
+    request: &ParsedRequest,
     paper: &PaperRun,
     board: &Leaderboard<'_>,
 ) -> Result<Value> {

@@ -16,7 +16,7 @@ use harness_study::{count_outputs, remove_outputs};
 use crate::error::{error_text, usage_error};
 use crate::optional::race::entries::journal;
 use crate::own_data;
-use crate::request::RunRequest;
+use crate::request::ParsedRequest;
 use crate::run::planning::planned;
 use crate::selection::select;
 use crate::variant;
@@ -217,7 +217,12 @@ fn remove_variant_records(store: &Path) -> Result<()> {
     for VariantRecord { path, request, .. } in variant::recorded(store)? {
         fs::remove_file(&path).with_context(|| path.display().to_string())?;
         // Several variants may share the file.
-        drop(request.with.map(|copy| fs::remove_file(copy.path)));
+        drop(
+            request
+                .with
+                .as_ref()
+                .map(|copy| fs::remove_file(&copy.path)),
+        );
     }
     Ok(())
 }
@@ -320,7 +325,7 @@ fn keep_variant(
     needed: &mut NeededCells,
     project: &Project,
     engine: &Engine,
-    request: &RunRequest,
+    request: &ParsedRequest,
 ) -> Result<()> {
     let mut selection = select(project, request)?;
     for paper in &mut selection.papers {
@@ -353,9 +358,10 @@ fn keep_variant(
 
     if !request.data.is_empty() && plan.hits().next().is_none() {
         // Earlier releases also ran the cells that do not read the user's data, and their reports list them.
-        let mut without_data = request.clone();
+        let mut without_data = request.options();
         without_data.data.clear();
-        let papers = select(project, &without_data).map(|selection| selection.papers);
+        let papers =
+            select(project, &ParsedRequest::new(without_data)).map(|selection| selection.papers);
         let cells = papers.iter().flatten().flat_map(|paper| &paper.cells);
         needed.unfinished.extend(cells.map(Identity::from));
     }

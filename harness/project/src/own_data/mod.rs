@@ -35,7 +35,7 @@ pub(crate) use self::sample::sample_note;
 use self::table::Table;
 pub(crate) use self::target::{arguments, own_dataset, reads, reads_any};
 use crate::error::usage_error;
-use crate::request::RunRequest;
+use crate::request::ParsedRequest;
 use crate::workspace::Project;
 use crate::workspace::layout::VARIANTS;
 
@@ -54,7 +54,7 @@ const COPIES_IN_A_RUN: usize = 2;
 const MAX_LABELS: usize = 6;
 
 /// Returns the datasets folder for a run, after converting any `--data` files into it.
-pub fn datasets(project: &Project, store: &Path, arguments: &RunRequest) -> Result<PathBuf> {
+pub fn datasets(project: &Project, store: &Path, arguments: &ParsedRequest) -> Result<PathBuf> {
     Ok(prepare_datasets(project, store, arguments, |summary| project.warn(summary))?.0)
 }
 
@@ -62,7 +62,7 @@ pub fn datasets(project: &Project, store: &Path, arguments: &RunRequest) -> Resu
 pub(crate) fn converted(
     project: &Project,
     store: &Path,
-    arguments: &RunRequest,
+    arguments: &ParsedRequest,
     report: impl Fn(&str),
 ) -> Result<PathBuf> {
     Ok(prepare_datasets(project, store, arguments, report)?.0)
@@ -75,7 +75,7 @@ pub(crate) type Descriptions = BTreeMap<String, (String, String)>;
 pub(crate) fn prepare_datasets(
     project: &Project,
     store: &Path,
-    arguments: &RunRequest,
+    arguments: &ParsedRequest,
     report: impl Fn(&str),
 ) -> Result<(PathBuf, Descriptions)> {
     let _files = project.enter_file_scope();
@@ -153,7 +153,7 @@ pub(crate) fn link(target: &Path, entry: &Path) -> io::Result<()> {
 
 /// Returns `--data` arguments for the copies that [`datasets`] made, which outlive changes to the
 /// user's files.
-pub fn copies(folder: &Path, arguments: &RunRequest) -> Result<Vec<String>> {
+pub fn copies(folder: &Path, arguments: &ParsedRequest) -> Result<Vec<String>> {
     let available = Datasets::new(folder);
     let mut names = Vec::new();
     if arguments

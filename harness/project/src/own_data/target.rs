@@ -10,11 +10,11 @@ use harness_scheduler::Datasets;
 
 use super::{DataArgument, holds_features};
 use crate::error::usage_error;
-use crate::request::RunRequest;
+use crate::request::ParsedRequest;
 use crate::workspace::{LoadedPaper, Project};
 
 /// Parses the `--data` options of a request. One without a name appears once for each dataset that it replaces.
-pub(crate) fn arguments(project: &Project, request: &RunRequest) -> Result<Vec<DataArgument>> {
+pub(crate) fn arguments(project: &Project, request: &ParsedRequest) -> Result<Vec<DataArgument>> {
     let mut arguments = Vec::new();
     for text in &request.data {
         if DataArgument::has_name(text) {
@@ -29,13 +29,12 @@ pub(crate) fn arguments(project: &Project, request: &RunRequest) -> Result<Vec<D
 }
 
 /// Returns the datasets that a file without a name replaces: one for each selected paper that reads any.
-fn targets(project: &Project, request: &RunRequest, text: &str) -> Result<BTreeSet<String>> {
+fn targets(project: &Project, request: &ParsedRequest, text: &str) -> Result<BTreeSet<String>> {
     let available = Datasets::new(project.datasets());
     let mut targets = BTreeSet::new();
     for mut selected in project.load_requested(request)? {
-        if let Some(with) = &request.with {
-            let whole = with.apply_to(project, &selected.paper, request)?;
-            selected.manifest = whole.requested(&request.named_experiments(&whole)).into();
+        if let Some(extended) = request.extended(project, &selected.paper)? {
+            selected.manifest = extended.into();
         }
 
         let mut names = candidates(&selected, request);
@@ -73,7 +72,7 @@ fn targets(project: &Project, request: &RunRequest, text: &str) -> Result<BTreeS
 }
 
 /// Returns the dataset of a paper's `[own-data]`, or else those that its selected experiments read.
-fn candidates(selected: &LoadedPaper, request: &RunRequest) -> Vec<String> {
+fn candidates(selected: &LoadedPaper, request: &ParsedRequest) -> Vec<String> {
     if let Some(name) = own_dataset(&selected.manifest, request) {
         return vec![name];
     }
@@ -118,7 +117,7 @@ pub(crate) fn reads_any(
 }
 
 /// Returns the dataset of `[own-data]`, unless the request selects a claim or another experiment.
-pub(crate) fn own_dataset(manifest: &Manifest, request: &RunRequest) -> Option<String> {
+pub(crate) fn own_dataset(manifest: &Manifest, request: &ParsedRequest) -> Option<String> {
     let question = manifest.own_data.clone()?;
     let only = request.experiment.as_ref();
     let is_selected =

@@ -3,11 +3,10 @@
 use std::path::PathBuf;
 
 use anyhow::Result;
-use harness_core::manifest::{Extends, Manifest, Options, extends, study};
+use harness_core::manifest::{AxisValues, Extends, Manifest, Options, extends, study};
 use harness_core::{Paper, Size, grid, user_file};
 use harness_scheduler::Datasets;
 
-use super::RunRequest;
 use crate::error::usage_error;
 use crate::workspace::Project;
 
@@ -41,12 +40,13 @@ impl Extension {
         Ok(self.extends.paper.clone())
     }
 
-    /// Returns the paper's manifest with this file applied. The file may rely on the values that the request sets.
-    pub(crate) fn apply_to(
+    /// Returns the paper's manifest with this file applied. The file may rely on the values in `set`.
+    pub(super) fn apply_to(
         &self,
         project: &Project,
         paper: &Paper,
-        request: &RunRequest,
+        set: &[AxisValues],
+        is_replay: bool,
     ) -> Result<Manifest> {
         let own = project.manifest_name(paper.slug);
         let path = self.path.display().to_string();
@@ -59,9 +59,9 @@ impl Extension {
         let datasets = Datasets::new(project.datasets()).names();
         let options = Options {
             // Today's code need not accept the manifest of a stored run.
-            datasets: (!request.is_replay).then_some(&datasets),
+            datasets: (!is_replay).then_some(&datasets),
             extension: Some((&path, &self.text)),
-            set: &request.axis_values(),
+            set,
             ..Options::default()
         };
         project.check_manifest(paper, options).or_else(usage_error)
@@ -97,7 +97,8 @@ impl Project {
         let read = Extension::read(path);
         let extension = read.or_else(|error| usage_error(format!("{path}: {error}")))?;
         let loaded = self.load_one(&extension.paper()?)?;
-        let manifest = extension.apply_to(self, &loaded.paper, &RunRequest::default())?;
+        let is_replay = false;
+        let manifest = extension.apply_to(self, &loaded.paper, &[], is_replay)?;
         Ok(CheckedExtension {
             cells: grid::cells(&manifest, Size::Quick).len(),
             extends: extension.extends,

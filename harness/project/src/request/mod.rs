@@ -1,20 +1,26 @@
 //! The request for a run.
+//!
+//! A caller fills in a [`RunRequest`], whose fields are the options as typed. Each operation parses it once, and all later
+//! steps take the [`ParsedRequest`].
 
+pub(crate) mod axis_options;
+mod change;
 pub(crate) mod extension;
 mod loading;
+mod parsed;
 
 use std::num::NonZeroU32;
 use std::path::PathBuf;
 
 use anyhow::Result;
-use harness_core::manifest::{AxisValues, ExperimentSpec, Manifest};
-use harness_core::seeds::ROOT_SEED;
-use harness_core::{Size, Value};
+use harness_core::Size;
 use harness_race::entries::Entrants;
 
+pub(crate) use self::change::VariantChange;
 use self::extension::Extension;
+pub use self::parsed::ParsedRequest;
+pub(crate) use self::parsed::RunKind;
 use crate::error::usage_error;
-use crate::text::{split, split_experiment};
 
 /// The cells to run and where to report them. Each field is the `run` option of the same name.
 ///
@@ -71,8 +77,6 @@ pub struct RunRequest {
     pub out: Option<PathBuf>,
     /// Counts a verdict that differs from the committed one as a failure, even in a variant.
     pub fail_on_change: bool,
-    /// Whether it is applied to the manifest that an earlier run recorded, which today's code need not accept.
-    pub(crate) is_replay: bool,
 }
 
 /// The number of times that a timed run replays each cell, after a warm-up.
@@ -103,6 +107,11 @@ impl RunRequest {
             size,
             ..Self::default()
         }
+    }
+
+    /// Validates the request, and decides what kind of run it asks for.
+    pub fn parse(&self) -> Result<ParsedRequest> {
+        Ok(ParsedRequest::new(self.resolved()?))
     }
 
     /// Validates the request, splits `PAPER/EXPERIMENT` and adds the paper that `with` names.
@@ -145,11 +154,6 @@ impl RunRequest {
         Ok(request)
     }
 
-    /// Returns whether the cells differ from the papers' own.
-    pub fn is_variant(&self) -> bool {
-        !self.flags().is_empty()
-    }
-
     /// Returns whether the request changes or tunes the values of an axis.
     pub const fn is_sweep(&self) -> bool {
         !self.set.is_empty() || !self.case.is_empty() || self.has_tuning()
@@ -170,71 +174,11 @@ impl RunRequest {
         self.tune.iter().chain(in_file).any(|name| name == axis)
     }
 
-    /// Returns the [swept axes](Self::swept_axes) of which every value is shown. The others supply values to tune.
-    pub(crate) fn shown_axes(&self, spec: &ExperimentSpec) -> Vec<String> {
-        let mut axes = self.swept_axes(spec);
-        axes.retain(|axis| !self.tunes(axis));
-        axes
-    }
-
     /// Returns whether the request judges all claims on the papers' own grids and data, perhaps with other seeds.
     pub fn has_all_claims(&self) -> bool {
         let is_partial = self.experiment.is_some() || self.claim.is_some() || self.cell.is_some();
         let has_own_input = !self.data.is_empty() || self.with.is_some();
         !is_partial && !has_own_input && !self.is_sweep() && self.own_command().is_none()
-    }
-
-    /// Returns the axes of an experiment that the request sets, in the order requested.
-    pub(crate) fn swept_axes(&self, spec: &ExperimentSpec) -> Vec<String> {
-        let pairs = self.case.iter().flat_map(|text| split(text));
-        let mut axes: Vec<String> = Vec::new();
-        for pair in self.set.iter().cloned().chain(pairs) {
-            let name = pair.split('=').next().unwrap_or_default();
-            let (experiment, axis) = name.split_once('.').unwrap_or((&spec.name, name));
-            let is_new = axes.iter().all(|known| known != axis);
-            if experiment == spec.name && is_new && spec.axis_names().contains(&axis) {
-                axes.push(axis.to_owned());
-            }
-        }
-        axes
-    }
-
-    /// Returns the values of each well-formed `--set`.
-    fn axis_values(&self) -> Vec<AxisValues> {
-        let parse = |text: &String| {
-            let (name, values) = text.split_once('=')?;
-            let (experiment, axis) = split_experiment(name);
-            Some(AxisValues {
-                experiment: experiment.or_else(|| self.experiment.clone()),
-                axis: axis.to_owned(),
-                values: split(values).iter().map(|it| Value::parse(it)).collect(),
-            })
-        };
-        self.set.iter().filter_map(parse).collect()
-    }
-
-    /// Returns the experiments that the request names, directly or through a claim.
-    pub(crate) fn named_experiments<'a>(&self, manifest: &'a Manifest) -> Vec<&'a str> {
-        let mut named = Vec::from_iter(self.experiment.clone());
-        if let Some(with) = &self.with {
-            named.extend(with.affected_experiments(manifest));
-        }
-        for claim in &manifest.claims {
-            if self.claim.as_ref() == Some(&claim.id) {
-                named.extend(claim.tests.iter().map(|test| test.experiment.clone()));
-            }
-        }
-        for text in self.set.iter().chain(&self.case) {
-            let axis = text.split('=').next().unwrap_or_default();
-            named.extend(split_experiment(axis).0);
-        }
-
-        manifest
-            .experiments
-            .iter()
-            .filter(|spec| named.contains(&spec.name))
-            .map(|spec| spec.name.as_str())
-            .collect()
     }
 
     /// Returns the command of a request that brings its own claims, which describe this very run.
@@ -248,56 +192,21 @@ impl RunRequest {
 
     /// Returns the options that make this a variant, in a fixed order.
     pub(crate) fn flags(&self) -> Vec<String> {
-        let mut flags = Vec::new();
-        let mut add = |flag: &str, value: Option<String>| {
-            if let Some(value) = value {
-                flags.extend([flag.to_owned(), value]);
-            }
-        };
+        let changes = VariantChange::all(self);
+        changes.iter().flat_map(VariantChange::words).collect()
+    }
 
-        add("--experiment", self.experiment.clone());
-        add("--claim", self.claim.clone());
-        add("--cell", self.cell.clone());
-        add("--replicates", self.replicates.map(|n| n.to_string()));
-        let seed = self.seed.filter(|seed| *seed != ROOT_SEED);
-        add("--seed", seed.map(|seed| seed.to_string()));
-
-        for (flag, texts) in [
-            ("--set", &self.set),
-            ("--case", &self.case),
-            ("--data", &self.data),
-            ("--tune", &self.tune),
-        ] {
-            for text in texts {
-                add(flag, Some(text.clone()));
-            }
+    /// Digests some words, together with the contents of the file of `--with`.
+    pub(crate) fn digest(&self, words: impl IntoIterator<Item = String>) -> String {
+        let mut hasher = blake3::Hasher::new();
+        if let Some(with) = &self.with {
+            hasher.update(with.text.as_bytes());
         }
-        add("--tune-on", self.tune_on.clone());
-
-        let with = self.with.as_ref();
-        add("--with", with.map(|with| with.path.display().to_string()));
-        if let Some(generated) = &self.generated {
-            add("--generated", Some(generated.text.clone()));
-            add("--generated-by", Some(generated.command.clone()));
+        for word in words {
+            hasher.update(&(word.len() as u64).to_le_bytes());
+            hasher.update(word.as_bytes());
         }
-        let entries = self.entries.as_ref();
-        add(
-            "--entries",
-            entries.and_then(|entries| serde_json::to_string(entries).ok()),
-        );
-
-        add("--name", self.name.clone());
-        if self.until_decided {
-            flags.push("--until-decided".to_owned());
-        }
-        flags.extend(self.time.map(|rounds| match rounds {
-            TimingRounds::Automatic => "--time".to_owned(),
-            TimingRounds::Exactly(rounds) => format!("--time={rounds}"),
-        }));
-        if self.allow_mixed {
-            flags.push("--allow-mixed".to_owned());
-        }
-        flags
+        hasher.finalize().to_hex()[..12].to_owned()
     }
 
     /// Serialises the choice of cells, as stored in variant records and cluster plans.

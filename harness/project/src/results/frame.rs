@@ -25,7 +25,7 @@ impl Project {
     /// for a claim's control or as pilots are left out. No report is written.
     pub fn frame(&self, request: &RunRequest) -> Result<DataFrame> {
         let _files = self.enter_file_scope();
-        let request = request.resolved()?;
+        let request = request.parse()?;
         let selection = select(self, &request)?;
 
         let cells = selection.papers.iter().flat_map(|paper| &paper.cells);
@@ -41,7 +41,7 @@ impl Project {
 
         let spec = crate::workspace::experiment(&selection.papers[0].manifest, name)?;
         let points = grid::points(spec, request.size);
-        let execution = self.run_cells(&request)?;
+        let execution = self.run_parsed_cells(&request)?;
 
         let runs = execution
             .tables

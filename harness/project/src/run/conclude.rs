@@ -5,24 +5,24 @@ use std::path::Path;
 use std::time::Duration;
 
 use anyhow::Result;
-
+use harness_core::timing::Timings;
 use harness_core::{RunTable, Size, claims};
 use harness_report::{Provenance, Report, ReportError, SweepTable};
 use harness_scheduler::{Execution, join, par_map};
 
-use super::destination::Destination;
-use super::inputs::record_inputs;
+use super::destination::{Destination, Role};
+use super::inputs::{record_own_inputs, record_variant_inputs, work_with_inputs};
 use super::latest;
 use super::outcome::{PaperRun, RunOutcome};
+use super::pages::update_other_pages;
 use super::writing::WrittenReport;
 use crate::execution::{Executed, threads};
 use crate::own_data;
 use crate::publish::changes::{Baseline, Changes};
 use crate::publish::full_size::quote_full_size;
 use crate::records::evidence::confirmation;
-use crate::records::manifest_copy;
-use crate::records::timings;
-use crate::run::pages::update_other_pages;
+use crate::records::{manifest_copy, timings};
+use crate::request::RunKind;
 use crate::selection::{Selected, Selection};
 use crate::staleness::recorded;
 use crate::staleness::recording::record_smoke_results;
@@ -46,6 +46,8 @@ struct FinishedRun<'a> {
     execution: Execution,
     /// CPU time by paper and experiment.
     durations: BTreeMap<String, BTreeMap<String, Duration>>,
+    /// The times of a timed run, by paper.
+    timings: BTreeMap<String, Timings>,
     revision: String,
     is_dirty: bool,
     /// The datasets that the user replaced.
@@ -97,6 +99,7 @@ pub(super) fn conclude(
         root_seed,
         execution,
         durations,
+        timings,
         revision,
         is_dirty,
         replaced,
@@ -105,11 +108,7 @@ pub(super) fn conclude(
     let mut papers = Vec::new();
     let mut have_passed = true;
     for (paper, report) in finished.into_iter().zip(reports) {
-        let report = report?;
-        if request.is_variant() {
-            timings::write(&report.folder, timings.get(paper.selected.paper.slug))?;
-        }
-        let paper = run.conclude_paper(paper, report)?;
+        let paper = run.conclude_paper(paper, report?)?;
         have_passed &= has_passed(destination, &paper);
         papers.push(paper);
     }
@@ -128,7 +127,6 @@ impl FinishedRun<'_> {
         let request = destination.request;
         let slug = selected.paper.slug;
         let runs = self.execution.tables.remove(slug).unwrap_or_default();
-        let is_own = destination.is_own(&written.folder);
 
         let provenance = self.provenance(slug, &runs);
         if let Err(error) = written
@@ -137,16 +135,20 @@ impl FinishedRun<'_> {
         {
             self.tables_error.get_or_insert(error);
         }
-        if is_own && request.size == Size::Paper {
-            record_full_size(destination, &provenance, &written.folder)?;
+
+        let folder = &written.folder;
+        let work = work_with_inputs(&selected, self.root_seed, &runs);
+        match written.role {
+            Role::Own if request.size == Size::Paper => {
+                record_full_size(destination, &provenance, folder)?;
+                record_own_inputs(destination, &work, &runs, folder)?;
+            }
+            Role::Own | Role::Aside => record_own_inputs(destination, &work, &runs, folder)?,
+            Role::Variant => {
+                timings::write(folder, self.timings.get(slug))?;
+                record_variant_inputs(destination, &work, folder)?;
+            }
         }
-        record_inputs(
-            destination,
-            &selected,
-            self.root_seed,
-            &runs,
-            &written.folder,
-        )?;
         latest::record(
             destination.project,
             request,
@@ -183,12 +185,14 @@ impl FinishedRun<'_> {
             committed,
             changes: None,
             has_commit: baseline.is_committed,
-            is_own,
+            is_own: written.role == Role::Own,
             replaced: self.replaced.clone(),
             answer: written.answer,
             folder: written.folder,
         };
-        paper.changes = changes(destination, &paper, &baseline, written.is_kept)?;
+        if written.role != Role::Variant {
+            paper.changes = changes(destination, &paper, &baseline, written.is_kept)?;
+        }
         Ok(paper)
     }
 
@@ -224,13 +228,14 @@ impl FinishedRun<'_> {
             project,
             request,
             folder,
-            is_committed,
             ..
         } = self.destination;
         let summary = self.execution.summary;
 
         let mut are_pages_current = true;
-        if *is_committed && !project.is_release() {
+        if let RunKind::Committed = request.kind()
+            && !project.is_release()
+        {
             are_pages_current = update_other_pages(project, request.size, &papers)?;
         }
         if let Some(error) = &self.tables_error {
@@ -335,9 +340,6 @@ fn changes(
     baseline: &Baseline,
     is_kept: bool,
 ) -> Result<Option<Changes>> {
-    if destination.request.is_variant() {
-        return Ok(None);
-    }
     let Some(mut changes) = baseline.changes(&paper.folder) else {
         return Ok(None);
     };
@@ -388,7 +390,12 @@ fn with_full_size(destination: &Destination<'_>, mut paper: Selected) -> Selecte
     let Destination {
         project, request, ..
     } = destination;
-    if destination.is_committed || request.has_all_claims() && request.is_variant() {
+    let is_quoted = match request.kind() {
+        RunKind::Committed => true,
+        RunKind::Variant(_) => request.has_all_claims(),
+        RunKind::Uncommitted | RunKind::Cells { .. } => false,
+    };
+    if is_quoted {
         quote_full_size(project, &paper.manifest, &mut paper.evidence, request.size);
     }
     paper

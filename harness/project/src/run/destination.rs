@@ -14,7 +14,7 @@ use harness_scheduler::Plan;
 use crate::error::usage_error;
 use crate::records::evidence;
 use crate::records::inputs::Inputs;
-use crate::request::RunRequest;
+use crate::request::{ParsedRequest, RunKind};
 use crate::selection::Selected;
 use crate::selection::Selection;
 use crate::variant;
@@ -22,13 +22,22 @@ use crate::workspace::Project;
 use crate::workspace::layout::COMMITTED;
 use crate::workspace::writable::unwritable;
 
+/// What one paper's new report is to the project.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Role {
+    /// It replaces the committed report.
+    Own,
+    /// It has the paper's own cells, but goes elsewhere: by request, for its size, or because it is incomplete.
+    Aside,
+    /// It has the cells of a variant.
+    Variant,
+}
+
 /// The destination of a run's reports.
 pub(super) struct Destination<'a> {
     pub(super) project: &'a Project,
-    pub(super) request: &'a RunRequest,
+    pub(super) request: &'a ParsedRequest,
     slugs: Vec<&'static str>,
-    /// Whether the run replaces committed reports.
-    pub(super) is_committed: bool,
     /// The parent of each paper's report.
     pub(super) folder: PathBuf,
     /// The papers with results of other builds or processors.
@@ -40,18 +49,18 @@ pub(super) struct Destination<'a> {
 impl<'a> Destination<'a> {
     pub(super) fn new(
         project: &'a Project,
-        request: &'a RunRequest,
+        request: &'a ParsedRequest,
         selection: &Selection,
         variants: BTreeMap<&'static str, Variant>,
     ) -> Self {
         let size = request.size;
-        let is_committed =
-            !request.is_variant() && COMMITTED.contains(&size) && request.out.is_none();
-        let folder = match (&request.out, variant::folder_name(request)) {
+        let folder = match (&request.out, request.kind()) {
             (Some(out), _) => out.clone(),
-            (None, Some(name)) => project.scratch(size).join(name),
-            (None, None) if is_committed => project.own_reports(size),
-            (None, None) => project.scratch(size),
+            (None, RunKind::Committed) => project.own_reports(size),
+            (None, RunKind::Uncommitted) => project.scratch(size),
+            (None, RunKind::Variant(_) | RunKind::Cells { .. }) => {
+                variant::reports(project, request)
+            }
         };
 
         Self {
@@ -62,16 +71,19 @@ impl<'a> Destination<'a> {
                 .iter()
                 .map(|selected| selected.paper.slug)
                 .collect(),
-            is_committed,
             folder,
             mixed: Vec::new(),
             variants,
         }
     }
 
-    /// Returns whether a paper's report in this folder replaces the committed one. An incomplete report goes elsewhere.
-    pub(super) fn is_own(&self, folder: &Path) -> bool {
-        self.is_committed && folder.starts_with(&self.folder)
+    /// Returns the role of a paper's report in this folder.
+    pub(super) fn role(&self, folder: &Path) -> Role {
+        match self.request.kind() {
+            RunKind::Committed if folder.starts_with(&self.folder) => Role::Own,
+            RunKind::Committed | RunKind::Uncommitted => Role::Aside,
+            RunKind::Variant(_) | RunKind::Cells { .. } => Role::Variant,
+        }
     }
 
     /// Returns a paper's evidence. That of a full-size run is compared with the run's numbers.

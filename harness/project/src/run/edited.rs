@@ -9,14 +9,14 @@ use harness_report::{code, write_atomically};
 
 use crate::records::inputs::{Inputs, provenance};
 use crate::records::privacy::redaction::redact_inputs;
-use crate::request::RunRequest;
+use crate::request::ParsedRequest;
 use crate::workspace::Project;
 
 /// Adds the edits below the title of the page in `folder`, whether it is that of a paper, a study or a race.
 pub(crate) fn add_to_page(
     project: &Project,
     slug: &str,
-    request: &RunRequest,
+    request: &ParsedRequest,
     inputs: &Inputs,
     folder: &Path,
 ) -> Result<()> {

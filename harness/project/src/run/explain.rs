@@ -21,7 +21,7 @@ impl Project {
     /// Returns the number of cells of a request, and those that [`Self::plan`] would run.
     pub fn explain(&self, request: &RunRequest) -> Result<(usize, Vec<Miss>)> {
         let _files = self.enter_file_scope();
-        let request = &request.resolved()?;
+        let request = &request.parse()?;
         let store = self.store();
         let mut selection = select(self, request)?;
         let engine = self.engine(&store, own_data::datasets(self, &store, request)?)?;

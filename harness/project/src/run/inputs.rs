@@ -13,26 +13,19 @@ use super::edited;
 use crate::optional::study::script::tracked_inputs;
 use crate::own_data;
 use crate::records::inputs::{Inputs, options, with_digest};
-use crate::request::RunRequest;
+use crate::request::{ParsedRequest, VariantChange};
 use crate::selection::Selected;
 use crate::staleness::recording::record_run;
 use crate::variant;
 use crate::workspace::layout::COMMITTED;
 use crate::workspace::{Project, edits, typed_paths};
 
-/// Records what produced the report in a folder.
-pub(super) fn record_inputs(
-    destination: &Destination<'_>,
-    selected: &Selected,
+/// Returns a paper's work, with only the cells that have inputs of their own.
+pub(super) fn work_with_inputs<'a>(
+    selected: &'a Selected,
     root_seed: u64,
     runs: &RunTable,
-    folder: &Path,
-) -> Result<()> {
-    let Destination {
-        project, request, ..
-    } = destination;
-    let slug = selected.paper.slug;
-
+) -> Work<'a> {
     let mut work = Work {
         paper: &selected.paper,
         manifest: &selected.manifest,
@@ -44,13 +37,37 @@ pub(super) fn record_inputs(
         work.cells
             .extend(runs.runs().iter().map(|run| run.cell.clone()));
     }
+    work
+}
 
-    let mut inputs = collect(project, request, &work)?;
-    if request.is_variant() {
-        edited::redact_tracked(project, slug, folder, &mut inputs);
-        edited::add_to_page(project, slug, request, &inputs, folder)?;
-        return inputs.write(folder, folder);
-    }
+/// Records what produced the report of a variant, and names its edited files on its page.
+pub(super) fn record_variant_inputs(
+    destination: &Destination<'_>,
+    work: &Work<'_>,
+    folder: &Path,
+) -> Result<()> {
+    let Destination {
+        project, request, ..
+    } = destination;
+    let slug = work.paper.slug;
+    let mut inputs = collect(project, request, work)?;
+    edited::redact_tracked(project, slug, folder, &mut inputs);
+    edited::add_to_page(project, slug, request, &inputs, folder)?;
+    inputs.write(folder, folder)
+}
+
+/// Records what produced the report of a paper's own cells, if it lies in the place of the committed one.
+pub(super) fn record_own_inputs(
+    destination: &Destination<'_>,
+    work: &Work<'_>,
+    runs: &RunTable,
+    folder: &Path,
+) -> Result<()> {
+    let Destination {
+        project, request, ..
+    } = destination;
+    let slug = work.paper.slug;
+    let inputs = collect(project, request, work)?;
     if !is_same_file(folder, &project.own_reports(request.size).join(slug)) {
         return Ok(());
     }
@@ -60,7 +77,7 @@ pub(super) fn record_inputs(
     // Results that were adopted from other inputs are no rerun, so they must not make a stale report current.
     let is_adopted = destination.mixed.contains(&slug);
     if COMMITTED.contains(&request.size) && !project.is_release() && !is_adopted {
-        record_run(project, &work, request.size, runs, folder)?;
+        record_run(project, work, request.size, runs, folder)?;
         if let Some(report) = crate::records::privacy::partial::find(folder) {
             project.warn(&report.message);
         }
@@ -70,21 +87,28 @@ pub(super) fn record_inputs(
 
 /// Collects what a run depends on: its options, code, toolchain, files and manifest. Edited
 /// files are recorded only for a variant.
-fn collect(project: &Project, request: &RunRequest, work: &Work<'_>) -> Result<Inputs> {
+fn collect(project: &Project, request: &ParsedRequest, work: &Work<'_>) -> Result<Inputs> {
     let slug = work.paper.slug;
     // These two are no options that a user types, and they hold local paths.
-    let mut typed = request.clone();
-    let entries = typed.entries.take();
-    let generated = typed.generated.take();
+    let is_typed = |change: &&VariantChange| {
+        !matches!(
+            change,
+            VariantChange::Entries(_) | VariantChange::Generated(_)
+        )
+    };
+    let typed = request.changes().iter().filter(is_typed);
+    let words: Vec<String> = typed.flat_map(VariantChange::words).collect();
+    let generated = request.generated.as_ref();
     let mut inputs = Inputs {
-        options: options(&typed.flags()),
+        options: options(&words),
         code: project.source_digest(slug),
         toolchain: project.toolchain(slug),
         files: named_files(project, request)?,
         tracked: tracked_inputs(project, work),
         edits: BTreeMap::new(),
         manifest: generated
-            .map_or_else(|| work.paper.manifest.to_owned(), |manifest| manifest.text),
+            .map_or(work.paper.manifest, |manifest| &manifest.text)
+            .to_owned(),
     };
 
     if request.is_variant() {
@@ -97,7 +121,7 @@ fn collect(project: &Project, request: &RunRequest, work: &Work<'_>) -> Result<I
         }
     }
 
-    if let Some(entries) = entries {
+    if let Some(entries) = request.entries.clone() {
         for entrant in entries.all() {
             inputs.options.insert(entrant.name.clone());
             inputs
@@ -128,7 +152,7 @@ fn collect(project: &Project, request: &RunRequest, work: &Work<'_>) -> Result<I
 }
 
 /// Returns the digests of the files that a request's options name.
-fn named_files(project: &Project, request: &RunRequest) -> Result<BTreeMap<String, String>> {
+fn named_files(project: &Project, request: &ParsedRequest) -> Result<BTreeMap<String, String>> {
     let data = own_data::arguments(project, request)?.into_iter();
     let mut paths: Vec<PathBuf> = data.map(|argument| argument.path.into()).collect();
     paths.extend(request.with.iter().map(|with| with.path.clone()));

@@ -7,11 +7,16 @@ use harness_core::manifest::Manifest;
 use harness_report::write_atomically;
 
 use crate::records::latest::{name_note, note};
-use crate::request::RunRequest;
+use crate::request::ParsedRequest;
 use crate::workspace::Project;
 
 /// Notes a run's report. With a read-only cache this does nothing, and `open` shows the committed report.
-pub(super) fn record(project: &Project, request: &RunRequest, manifest: &Manifest, folder: &Path) {
+pub(super) fn record(
+    project: &Project,
+    request: &ParsedRequest,
+    manifest: &Manifest,
+    folder: &Path,
+) {
     if request.is_variant() {
         let name = request.name.as_deref().unwrap_or_default();
         drop(write_atomically(

@@ -17,7 +17,7 @@ use polars::prelude::DataFrame;
 use crate::execution::missing_data::{self, MissingData};
 use crate::publish::changes::Changes;
 use crate::records::verdicts::Verdicts;
-use crate::request::RunRequest;
+use crate::request::ParsedRequest;
 use crate::run::timing::TimingPlan;
 use crate::workspace::Project;
 
@@ -45,8 +45,8 @@ pub struct RunPlan {
 #[derive(Debug)]
 #[non_exhaustive]
 pub struct RunOutcome {
-    /// The request, [resolved](RunRequest::resolved).
-    pub request: RunRequest,
+    /// The request.
+    pub request: ParsedRequest,
     /// The problem size.
     pub size: Size,
     /// The folder that holds one report per paper.

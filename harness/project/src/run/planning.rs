@@ -6,7 +6,7 @@ use harness_core::shell::quoted;
 use harness_scheduler::{Engine, EngineError, Plan, PlanError, Work};
 
 use crate::error::{UsageError, usage_error};
-use crate::request::RunRequest;
+use crate::request::ParsedRequest;
 use crate::selection::axes::{accepts_files, limits_beside_file, suggest_remedies};
 use crate::selection::{Selection, work};
 use crate::workspace::Project;
@@ -17,7 +17,7 @@ pub fn recheck_workers(
     project: &Project,
     engine: &mut Engine,
     selection: &Selection,
-    request: &RunRequest,
+    request: &ParsedRequest,
 ) -> Result<()> {
     if request.trust_cache {
         return Ok(());
@@ -77,7 +77,7 @@ pub fn planned<'a>(
     engine: &Engine,
     selection: &'a Selection,
     cells: Vec<Vec<Cell>>,
-    request: &RunRequest,
+    request: &ParsedRequest,
 ) -> Result<Plan<'a>> {
     let _files = project.enter_file_scope();
     let mut plan = engine
@@ -106,7 +106,7 @@ pub fn planned<'a>(
 /// limits of related axes to an error about a file.
 fn with_accepted_values(
     selection: &Selection,
-    request: &RunRequest,
+    request: &ParsedRequest,
     error: EngineError,
 ) -> anyhow::Error {
     let text = error.to_string();

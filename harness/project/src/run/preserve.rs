@@ -34,8 +34,8 @@ impl Destination<'_> {
         // A gap in a user's table is part of its data.
         let is_table = manifest.has_imported_runs() && incomplete < runs.len();
         let own = project.own_reports(size);
-        let is_own = self.folder == own || is_same_file(&self.folder, &own);
-        if incomplete == 0 || is_table || !is_own {
+        let replaces_own = self.folder == own || is_same_file(&self.folder, &own);
+        if incomplete == 0 || is_table || !replaces_own {
             return folder;
         }
 

@@ -13,7 +13,7 @@ use harness_core::{Cell, RunTable};
 use harness_scheduler::{Engine, Misuse, Plan, ReplayError, ReplayOptions};
 
 use crate::error::{Interrupted, UsageError};
-use crate::request::RunRequest;
+use crate::request::ParsedRequest;
 use crate::request::TimingRounds;
 use crate::selection::{Selection, work};
 use crate::text::{approximate_time, count};
@@ -44,7 +44,7 @@ impl TimingPlan {
     /// Plans the replays before the cells have run; `None` if the request is not timed.
     pub(super) fn before_run(
         selection: &Selection,
-        request: &RunRequest,
+        request: &ParsedRequest,
         plan: &Plan<'_>,
     ) -> Option<Self> {
         let asked = request.time?;
@@ -61,7 +61,7 @@ impl TimingPlan {
 
     fn new(
         selection: &Selection,
-        request: &RunRequest,
+        request: &ParsedRequest,
         asked: TimingRounds,
         estimates: &[Option<Duration>],
     ) -> Self {
@@ -106,7 +106,7 @@ impl TimingPlan {
 pub(super) fn time(
     project: &Project,
     engine: &Engine,
-    request: &RunRequest,
+    request: &ParsedRequest,
     selection: &mut Selection,
     tables: &mut BTreeMap<String, RunTable>,
 ) -> Result<BTreeMap<String, Timings>> {

@@ -10,10 +10,11 @@ use harness_core::seeds::ROOT_SEED;
 use harness_report::{Variant, code};
 
 use crate::own_data::{Descriptions, reads_any};
-use crate::request::RunRequest;
+use crate::request::ParsedRequest;
+use crate::request::axis_options::AxisName;
 use crate::request::extension::Extension;
 use crate::selection::Selected;
-use crate::text::{count, split_experiment};
+use crate::text::count;
 use crate::variant::sweep;
 use crate::workspace::Project;
 use crate::workspace::typed_paths::shown_word;
@@ -25,7 +26,7 @@ const MAX_EXPERIMENTS: usize = 2;
 pub(crate) fn describe(
     project: &Project,
     selected: &Selected,
-    request: &RunRequest,
+    request: &ParsedRequest,
     files: &Descriptions,
 ) -> Result<Option<Variant>> {
     let Selected {
@@ -112,15 +113,15 @@ fn sort_by_prominence(specs: &mut [&ExperimentSpec], original: &Manifest) {
 }
 
 /// Lists a request's changes, apart from its data.
-fn changes(original: &Manifest, request: &RunRequest) -> Vec<String> {
+fn changes(original: &Manifest, request: &ParsedRequest) -> Vec<String> {
     let mut changes: Vec<String> = Vec::new();
-    for text in &request.set {
-        let before = reference_values(original, request, text);
+    for set in request.sets() {
+        let before = reference_values(original, request, &set.name);
         let before = before.map(|values| format!(" instead of {}", code(&values)));
-        changes.push(code(&shown_word(text)) + &before.unwrap_or_default());
+        changes.push(code(&shown_word(&set.text)) + &before.unwrap_or_default());
     }
-    for case in &request.case {
-        changes.push(format!("the added case {}", code(&shown_word(case))));
+    for case in request.cases() {
+        changes.push(format!("the added case {}", code(&shown_word(&case.text))));
     }
     let tuned = request.tune.iter();
     changes.extend(tuned.map(|axis| format!("tuning of {}", code(axis))));
@@ -142,10 +143,12 @@ fn changes(original: &Manifest, request: &RunRequest) -> Vec<String> {
 }
 
 /// Returns the paper's own values of the axis that `--set` names, if all selected experiments have the same.
-fn reference_values(original: &Manifest, request: &RunRequest, set: &str) -> Option<String> {
-    let name = set.split_once('=')?.0;
-    let (only, axis) = split_experiment(name);
-    let only = only.as_deref().or(request.experiment.as_deref());
+fn reference_values(
+    original: &Manifest,
+    request: &ParsedRequest,
+    name: &AxisName,
+) -> Option<String> {
+    let only = name.experiment.as_deref().or(request.experiment.as_deref());
     // The experiment for a user's table has values of its own.
     if only.is_none() && !request.data.is_empty() {
         return None;
@@ -158,7 +161,7 @@ fn reference_values(original: &Manifest, request: &RunRequest, set: &str) -> Opt
             Some(only) => spec.name == only,
             None => !original.is_on_request(&spec.name),
         })
-        .map(|spec| spec.axis_values(axis, request.size))
+        .map(|spec| spec.axis_values(&name.axis, request.size))
         .filter(|values| !values.is_empty())
         .collect();
     if distinct.len() > 1 {

@@ -12,7 +12,7 @@ use harness_report::{
 };
 use harness_scheduler::{Execution, join};
 
-use super::destination::Destination;
+use super::destination::{Destination, Role};
 use super::outcome::Reference;
 use crate::optional::study::script::write_runs;
 use crate::optional::{judge, report_kind};
@@ -21,6 +21,7 @@ use crate::publish::full_size::with_full_size;
 use crate::records::committed::{committed_origin, context_of, methodology_link};
 use crate::records::native;
 use crate::records::privacy::redaction::redact;
+use crate::request::RunKind;
 use crate::selection::Selected;
 use crate::staleness::messages::MAX_NAMES;
 use crate::variant;
@@ -30,6 +31,7 @@ use crate::workspace::gitignore::ignore_scratch;
 pub(super) struct WrittenReport {
     /// The folder of its report.
     pub(super) folder: PathBuf,
+    pub(super) role: Role,
     pub(super) report: Report,
     pub(super) findings: Vec<JudgedClaim>,
     pub(super) evidence: Arc<Evidence>,
@@ -65,6 +67,7 @@ impl Destination<'_> {
             root_seed,
             runs,
             folder,
+            role: self.role(folder),
         };
 
         let (values, report) = join(|| writer.write_values(), || writer.write_report());
@@ -82,6 +85,7 @@ struct ReportWriter<'a> {
     root_seed: u64,
     runs: &'a RunTable,
     folder: &'a Path,
+    role: Role,
 }
 
 impl ReportWriter<'_> {
@@ -91,6 +95,7 @@ impl ReportWriter<'_> {
             destination,
             runs,
             folder,
+            role,
             ..
         } = *self;
         let Selected {
@@ -120,9 +125,8 @@ impl ReportWriter<'_> {
         destination.keep_named(paper.slug, &results)?;
 
         // With native arithmetic, an equivalent report from another processor keeps its numbers.
-        let is_own = destination.is_own(folder);
         let mut is_kept = false;
-        if is_own
+        if role == Role::Own
             && let Some(kept) = native::equivalent_report(
                 destination.project,
                 manifest,
@@ -149,7 +153,7 @@ impl ReportWriter<'_> {
             digests::write(&results.report, &files, folder)?;
             (Vec::new(), None)
         };
-        if is_own && !is_kept {
+        if role == Role::Own && !is_kept {
             native::write_samples(
                 &results,
                 runs,
@@ -162,6 +166,7 @@ impl ReportWriter<'_> {
         let tables = results.write_frames(report_kind(manifest), runs, &self.tables_folder());
         Ok(WrittenReport {
             folder: folder.to_owned(),
+            role,
             report: results.report,
             findings: results.claims,
             evidence: results.evidence,
@@ -178,7 +183,7 @@ impl ReportWriter<'_> {
             project, request, ..
         } = self.destination;
         let evidence = self.destination.evidence(self.selected, report);
-        if self.destination.is_committed {
+        if let RunKind::Committed = request.kind() {
             let manifest = &self.selected.manifest;
             return context_of(
                 project,
@@ -197,7 +202,7 @@ impl ReportWriter<'_> {
             project, request, ..
         } = self.destination;
         let slug = self.selected.paper.slug;
-        if self.destination.is_own(self.folder) {
+        if self.role == Role::Own {
             return committed_origin(project, self.folder, slug, request.size);
         }
 

@@ -7,7 +7,7 @@ use harness_core::manifest::ExperimentSpec;
 use harness_core::shell::quoted;
 use harness_core::{Axes, Value, grid};
 
-use crate::request::RunRequest;
+use crate::request::ParsedRequest;
 
 /// Describes the values that `axis` accepts when the other axes have the values in `point`.
 pub fn allowed_on(runner: &Runner, spec: &ExperimentSpec, point: &Axes, axis: &str) -> String {
@@ -50,7 +50,7 @@ fn further_condition(
 pub(crate) fn suggest_remedies(
     runner: &Runner,
     spec: &ExperimentSpec,
-    request: &RunRequest,
+    request: &ParsedRequest,
     point: &Axes,
     error: &AxisError,
 ) -> String {
@@ -79,7 +79,7 @@ pub(crate) fn suggest_remedies(
 fn permitting_options(
     runner: &Runner,
     spec: &ExperimentSpec,
-    request: &RunRequest,
+    request: &ParsedRequest,
     point: &Axes,
     error: &AxisError,
 ) -> Vec<String> {

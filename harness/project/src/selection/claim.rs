@@ -6,7 +6,7 @@ use anyhow::Result;
 use harness_core::manifest::Manifest;
 
 use crate::error::{unknown, usage_error};
-use crate::request::RunRequest;
+use crate::request::ParsedRequest;
 use crate::workspace::LoadedPaper;
 
 /// The claim of a request, as it was before the other options changed the manifest.
@@ -20,7 +20,7 @@ pub(super) struct RequestedClaim<'a> {
 
 impl<'a> RequestedClaim<'a> {
     /// Returns `None` unless the request names a claim.
-    pub(super) fn new(request: &'a RunRequest, papers: &[LoadedPaper]) -> Option<Self> {
+    pub(super) fn new(request: &'a ParsedRequest, papers: &[LoadedPaper]) -> Option<Self> {
         let id = request.claim.as_deref()?;
         let manifests = papers.iter().map(|paper| &paper.manifest);
         Some(Self {

@@ -19,7 +19,7 @@ use harness_scheduler::{Work, par_map};
 use crate::error::usage_error;
 use crate::optional::{findings, measure_claims};
 use crate::own_data::{self, DataArgument};
-use crate::request::RunRequest;
+use crate::request::{ParsedRequest, RunKind};
 use crate::selection::claim::RequestedClaim;
 use crate::variant::time::add_time;
 use crate::variant::{ManifestChange, apply_changes, check_experiment, mark_as_variant};
@@ -68,7 +68,7 @@ impl Selected {
 
     /// Evaluates the claims and, if one is inconclusive and has a look left, doubles the replicates that it
     /// reads. Returns whether it did. In either case, [`Self::cells`] is filled again.
-    pub(crate) fn next_look(&mut self, request: &RunRequest, runs: &RunTable) -> bool {
+    pub(crate) fn next_look(&mut self, request: &ParsedRequest, runs: &RunTable) -> bool {
         let manifest = &self.manifest;
         let report = measure_claims(&self.paper, manifest, request.size, runs);
         let findings = findings(manifest, request.size, &report);
@@ -79,7 +79,7 @@ impl Selected {
 
     /// Fills [`Self::cells`] with the grid and the runs that confirm a script's tuned settings. Returns the number of
     /// the latter.
-    pub(crate) fn add_confirmations(&mut self, request: &RunRequest, runs: &RunTable) -> usize {
+    pub(crate) fn add_confirmations(&mut self, request: &ParsedRequest, runs: &RunTable) -> usize {
         let manifest = &self.manifest;
         if !manifest.runs_script() {
             return 0;
@@ -93,7 +93,7 @@ impl Selected {
     }
 
     /// Selects the cells of every look that could be run.
-    pub(crate) fn all_looks(&mut self, request: &RunRequest) {
+    pub(crate) fn all_looks(&mut self, request: &ParsedRequest) {
         self.manifest.set_looks(u32::MAX);
         self.cells = cells(&self.manifest, request);
     }
@@ -101,7 +101,7 @@ impl Selected {
 
 impl Selection {
     /// Selects again the cells of the papers that have none.
-    pub(crate) fn refill_cells(&mut self, request: &RunRequest) {
+    pub(crate) fn refill_cells(&mut self, request: &ParsedRequest) {
         for paper in self
             .papers
             .iter_mut()
@@ -119,14 +119,14 @@ impl Selection {
 }
 
 /// Loads the papers, applies the request's changes and filters the cells.
-pub fn select(project: &Project, request: &RunRequest) -> Result<Selection> {
+pub fn select(project: &Project, request: &ParsedRequest) -> Result<Selection> {
     select_among(project, request, project.load_requested(request)?)
 }
 
 /// Like [`select`], given the request's papers.
 pub(crate) fn select_among(
     project: &Project,
-    request: &RunRequest,
+    request: &ParsedRequest,
     mut papers: Vec<LoadedPaper>,
 ) -> Result<Selection> {
     if let Some(entries) = &request.entries {
@@ -199,11 +199,14 @@ fn check_cell_count(papers: &[LoadedPaper], size: Size) -> Result<()> {
 /// Fails if nothing is selected, or if a requested cell is not. The message suggests `larger_size`.
 fn check_all_found(
     selected: &[Selected],
-    request: &RunRequest,
+    request: &ParsedRequest,
     larger_size: Option<Size>,
 ) -> Result<()> {
-    let mut prefixes = request.cell.iter().flat_map(|cells| cells.split(','));
-    let missing_cell = prefixes.find(|digits| {
+    let prefixes = match request.kind() {
+        RunKind::Cells { prefixes, .. } => prefixes.as_slice(),
+        _ => &[],
+    };
+    let missing_cell = prefixes.iter().map(String::as_str).find(|digits| {
         !selected
             .iter()
             .flat_map(|paper| &paper.cells)
@@ -249,7 +252,7 @@ fn declare_looks(papers: &mut [Selected], root_seed: u64) -> u64 {
 }
 
 /// Returns the smallest size at which a requested experiment has cells.
-fn first_size(papers: &[LoadedPaper], request: &RunRequest) -> Option<Size> {
+fn first_size(papers: &[LoadedPaper], request: &ParsedRequest) -> Option<Size> {
     let only = request.experiment.as_ref();
     let specs = papers.iter().flat_map(|paper| &paper.manifest.experiments);
     let specs = specs.filter(|spec| only.is_none_or(|only| spec.name == *only));
@@ -272,7 +275,7 @@ pub fn work(selection: &Selection, cells: Vec<Vec<Cell>>) -> impl Iterator<Item 
 fn change_papers(
     project: &Project,
     papers: &[LoadedPaper],
-    request: &RunRequest,
+    request: &ParsedRequest,
     changes: &[ManifestChange],
     data: &[DataArgument],
 ) -> Result<Vec<LoadedPaper>> {
@@ -309,7 +312,7 @@ fn change_papers(
 /// Restricts a paper to the requested experiment, claim and cells.
 fn filter(
     loaded: LoadedPaper,
-    request: &RunRequest,
+    request: &ParsedRequest,
     claim: Option<&RequestedClaim<'_>>,
     is_changed: bool,
 ) -> Result<Selected> {
@@ -342,10 +345,10 @@ fn filter(
     }
 
     let mut cells = cells(&manifest, request);
-    if let Some(digits) = &request.cell {
+    if let RunKind::Cells { prefixes, .. } = request.kind() {
         // Few ids begin with a wanted byte, and only those are formatted.
         let mut may_match = [false; 256];
-        for prefix in digits.split(',') {
+        for prefix in prefixes {
             match prefix.get(..2).map(|pair| u8::from_str_radix(pair, 16)) {
                 Some(Ok(byte)) => may_match[usize::from(byte)] = true,
                 _ => may_match = [true; 256],
@@ -355,7 +358,7 @@ fn filter(
             let id = cell.id();
             may_match[usize::from(id.0[0])] && {
                 let id = id.to_string();
-                digits.split(',').any(|prefix| id.starts_with(prefix))
+                prefixes.iter().any(|prefix| id.starts_with(prefix))
             }
         });
     }
@@ -373,7 +376,7 @@ fn filter(
 }
 
 /// Returns all cells of a restricted manifest or, if a claim was requested, only those that it reads.
-fn cells(manifest: &Manifest, request: &RunRequest) -> Vec<Cell> {
+fn cells(manifest: &Manifest, request: &ParsedRequest) -> Vec<Cell> {
     if request.claim.is_none() {
         return grid::cells(manifest, request.size);
     }

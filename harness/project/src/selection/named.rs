@@ -13,7 +13,7 @@ use harness_report::{CellRow, Report, is_same_file};
 
 use crate::error::usage_error;
 use crate::records::latest;
-use crate::request::RunRequest;
+use crate::request::ParsedRequest;
 use crate::selection::{Selected, select};
 use crate::variant::{VariantRecord, folders, recorded, reports};
 use crate::workspace::Project;
@@ -59,7 +59,7 @@ pub(crate) fn find(project: &Project, target: &str, size: Size) -> Result<Option
     Ok(choose_record(project, local, size))
 }
 
-fn has_report(project: &Project, request: &RunRequest) -> bool {
+fn has_report(project: &Project, request: &ParsedRequest) -> bool {
     let folder = reports(project, request);
     folder.is_dir()
         && (request.papers.is_empty()
@@ -109,7 +109,7 @@ pub(crate) fn of_report(project: &Project, folder: &Path) -> Option<VariantRecor
 }
 
 /// Returns whether a request selects the cells that the reports of its name list.
-fn has_cells_of_report(project: &Project, request: &RunRequest) -> bool {
+fn has_cells_of_report(project: &Project, request: &ParsedRequest) -> bool {
     select(project, request).is_ok_and(|selection| {
         selection.papers.iter().all(|selected| {
             let report = Report::read(&reports(project, request).join(selected.paper.slug));
@@ -120,7 +120,7 @@ fn has_cells_of_report(project: &Project, request: &RunRequest) -> bool {
 
 /// Returns whether a paper's selected cells are those of a report's rows.
 pub(crate) fn has_reported_cells(
-    request: &RunRequest,
+    request: &ParsedRequest,
     selected: &Selected,
     rows: &[CellRow],
 ) -> bool {

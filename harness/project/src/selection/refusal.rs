@@ -8,14 +8,14 @@ use harness_core::manifest::{DATA_CHECK, ExperimentSpec, leave_untested, restric
 use harness_core::{Cell, Dataset, Paper, grid};
 use harness_scheduler::{DataChecks, Engine};
 
-use crate::request::RunRequest;
+use crate::request::ParsedRequest;
 use crate::selection::Selected;
 
 /// Removes the experiments that refuse the user's table from a paper that answers a question about it, and returns
 /// their reasons. For other papers, and for an experiment that was asked for by name, a refusal is an error of the plan.
 pub(crate) fn leave_out_refused(
     selected: &mut Selected,
-    request: &RunRequest,
+    request: &ParsedRequest,
     engine: &Engine,
 ) -> Result<BTreeMap<String, String>> {
     let Selected {

@@ -15,7 +15,7 @@ use crate::own_data;
 use crate::records::committed::committed_folder;
 use crate::records::inputs::{Inputs, with_digest};
 use crate::records::latest;
-use crate::request::RunRequest;
+use crate::request::ParsedRequest;
 use crate::selection::named;
 use crate::selection::refusal;
 use crate::selection::{Selected, select};
@@ -99,7 +99,7 @@ pub(crate) fn require_current(project: &Project, slug: &str, size: Size) -> Resu
 }
 
 /// Warns about the report in `opened`, or else about each report of a variant.
-fn warn_of_opened_variant(project: &Project, request: &RunRequest, opened: Option<&Path>) {
+fn warn_of_opened_variant(project: &Project, request: &ParsedRequest, opened: Option<&Path>) {
     let Ok(selection) = select(project, request) else {
         return;
     };
@@ -128,7 +128,7 @@ fn warn_of_opened_variant(project: &Project, request: &RunRequest, opened: Optio
 /// be planned.
 pub(crate) fn warn_of_variant(
     project: &Project,
-    request: &RunRequest,
+    request: &ParsedRequest,
     selected: &Selected,
     root_seed: u64,
     folder: &Path,
@@ -158,7 +158,7 @@ pub(crate) fn warn_of_variant(
 
 fn variant_changes(
     project: &Project,
-    request: &RunRequest,
+    request: &ParsedRequest,
     selected: &Selected,
     root_seed: u64,
     folder: &Path,

@@ -1,4 +1,4 @@
-//! Parses `--set`, `--case` and `--data`, and applies one of them to an experiment.
+//! Checks `--set`, `--case` and `--data`, and applies one of them to an experiment.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -11,8 +11,9 @@ use super::unknown::{only_at_larger_size, unknown_axis};
 use crate::error::{unknown, usage_error};
 use crate::optional::study::spelling;
 use crate::own_data::{DataArgument, reads};
-use crate::request::RunRequest;
-use crate::text::{separate_sets, split, split_experiment};
+use crate::request::ParsedRequest;
+use crate::request::axis_options::{AddedCase, AxisSet};
+use crate::text::{separate_sets, split_experiment};
 use crate::workspace::{LoadedPaper, Project};
 
 /// One requested change.
@@ -33,13 +34,13 @@ enum ChangeKind {
 }
 
 impl ManifestChange {
-    /// Parses all changes of a request.
-    pub(crate) fn from_request(request: &RunRequest, data: &[DataArgument]) -> Result<Vec<Self>> {
-        let sets = request
-            .set
-            .iter()
-            .map(|text| Self::parse_set(text, &request.set));
-        let cases = request.case.iter().map(|text| Self::parse_case(text));
+    /// Returns the changes that a request makes to axes and datasets, unless one is malformed.
+    pub(crate) fn from_request(
+        request: &ParsedRequest,
+        data: &[DataArgument],
+    ) -> Result<Vec<Self>> {
+        let sets = request.sets().map(|set| Self::of_set(set, request));
+        let cases = request.cases().map(Self::of_case);
         let mut changes: Vec<Self> = sets.chain(cases).collect::<Result<_>>()?;
         changes.extend(data.iter().map(|given| Self {
             flag: format!("--data {}", given.argument),
@@ -49,60 +50,35 @@ impl ManifestChange {
         Ok(changes)
     }
 
-    /// Parses `[EXPERIMENT.]AXIS=V1,V2`, which is one of `all`.
-    fn parse_set(text: &str, all: &[String]) -> Result<Self> {
+    fn of_set(set: &AxisSet, request: &ParsedRequest) -> Result<Self> {
+        let AxisSet { text, name, values } = set;
         let flag = format!("--set {text}");
-        let Some((name, values)) = text
-            .split_once('=')
-            .filter(|(_, values)| !values.is_empty())
-        else {
+        if values.is_empty() || *values == [""] {
             return usage_error(format!("{flag}: expected AXIS=V1,V2"));
-        };
+        }
 
-        let prefix = format!("{name}=");
-        if all
-            .iter()
-            .filter(|other| other.starts_with(&prefix))
-            .count()
-            > 1
-        {
+        let is_same = |other: &&AxisSet| other.name == *name && !other.values.is_empty();
+        if request.sets().filter(is_same).count() > 1 {
             return usage_error(format!(
                 "{flag}: `{name}` is set twice; list the values together: {name}=V1,V2"
             ));
         }
-
-        let (experiment, axis) = split_experiment(name);
         Ok(Self {
             flag,
-            experiment,
-            kind: ChangeKind::Values(axis.to_owned(), split(values)),
+            experiment: name.experiment.clone(),
+            kind: ChangeKind::Values(name.axis.clone(), values.clone()),
         })
     }
 
-    /// Parses `[EXPERIMENT.]AXIS=V,AXIS=V1,V2`.
-    fn parse_case(text: &str) -> Result<Self> {
-        let flag = format!("--case {text}");
-        let mut experiment = None;
-        let mut case: BTreeMap<String, Vec<String>> = BTreeMap::new();
-        let mut last_axis = None;
-        for item in split(text) {
-            let mut value = item.as_str();
-            if let Some((name, first)) = item.split_once('=') {
-                let (named_experiment, axis) = split_experiment(name);
-                experiment = experiment.or(named_experiment);
-                last_axis = Some(axis.to_owned());
-                value = first;
-            }
-            let Some(axis) = last_axis.clone().filter(|_| !value.is_empty()) else {
-                return usage_error(format!("{flag}: expected AXIS=V,AXIS=V"));
-            };
-            case.entry(axis).or_default().push(value.to_owned());
+    fn of_case(case: &AddedCase) -> Result<Self> {
+        let flag = format!("--case {}", case.text);
+        if case.values.is_empty() {
+            return usage_error(format!("{flag}: expected AXIS=V,AXIS=V"));
         }
-
         Ok(Self {
             flag,
-            experiment,
-            kind: ChangeKind::Case(case),
+            experiment: case.experiment.clone(),
+            kind: ChangeKind::Case(case.values.clone()),
         })
     }
 
@@ -119,7 +95,7 @@ impl ManifestChange {
         &self,
         paper: &Paper,
         manifest: &Manifest,
-        request: &RunRequest,
+        request: &ParsedRequest,
     ) -> Vec<String> {
         let named = self.experiment.as_ref().or(request.experiment.as_ref());
         if let (Some(name), ChangeKind::Values(..) | ChangeKind::Case(_)) = (named, &self.kind) {

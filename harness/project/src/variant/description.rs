@@ -8,7 +8,7 @@ use harness_report::{Sweep, code, describe_metrics};
 
 use super::record::published_command;
 use crate::own_data::DataArgument;
-use crate::request::RunRequest;
+use crate::request::ParsedRequest;
 use crate::workspace::Project;
 
 /// Removes the text written about the paper's own results, and labels the manifest as a variant.
@@ -16,7 +16,7 @@ pub(crate) fn mark_as_variant(
     project: &Project,
     original: &Manifest,
     manifest: &mut Manifest,
-    request: &RunRequest,
+    request: &ParsedRequest,
     data: &[DataArgument],
 ) {
     let is_paper = original.is_paper();

@@ -14,7 +14,7 @@ use super::figures::show_every_value;
 use super::tuning;
 use crate::error::usage_error;
 use crate::own_data::{own_dataset, reads_any};
-use crate::request::RunRequest;
+use crate::request::ParsedRequest;
 use crate::workspace::{LoadedPaper, Project, experiment};
 
 /// Returns the manifest with all changes applied, restricted to the experiments that they touch; `None`
@@ -22,7 +22,7 @@ use crate::workspace::{LoadedPaper, Project, experiment};
 pub(crate) fn apply_changes(
     project: &Project,
     original: &LoadedPaper,
-    request: &RunRequest,
+    request: &ParsedRequest,
     changes: &[ManifestChange],
     used: &mut [bool],
 ) -> Result<Option<Manifest>> {
@@ -48,7 +48,7 @@ pub(crate) fn apply_changes(
 /// One paper's manifest, while a request's changes are applied to it.
 struct ManifestEditor<'a> {
     original: &'a LoadedPaper,
-    request: &'a RunRequest,
+    request: &'a ParsedRequest,
     /// The manifest with the user's file, before any axis is changed.
     base: Manifest,
     manifest: Manifest,
@@ -69,16 +69,11 @@ impl<'a> ManifestEditor<'a> {
     fn new(
         project: &Project,
         original: &'a LoadedPaper,
-        request: &'a RunRequest,
+        request: &'a ParsedRequest,
         changes: &[ManifestChange],
     ) -> Result<Self> {
-        let mut base = match &request.with {
-            Some(with) => {
-                let whole = with.apply_to(project, &original.paper, request)?;
-                whole.requested(&request.named_experiments(&whole))
-            }
-            None => Manifest::clone(&original.manifest),
-        };
+        let extended = request.extended(project, &original.paper)?;
+        let mut base = extended.unwrap_or_else(|| Manifest::clone(&original.manifest));
 
         // A race keeps its other problems, and a study has no datasets.
         let is_paper = base.is_paper();
@@ -254,7 +249,7 @@ fn is_own_comparison(manifest: &Manifest, experiment: &str) -> bool {
 fn add_own_experiment(
     manifest: &mut Manifest,
     paper: &Paper,
-    request: &RunRequest,
+    request: &ParsedRequest,
     datasets: &[String],
 ) {
     if own_dataset(manifest, request).is_some_and(|name| datasets.contains(&name)) {
@@ -266,7 +261,7 @@ fn add_own_experiment(
 }
 
 /// Rejects an experiment that the single requested paper does not have.
-pub(crate) fn check_experiment(manifest: &Manifest, request: &RunRequest) -> Result<()> {
+pub(crate) fn check_experiment(manifest: &Manifest, request: &ParsedRequest) -> Result<()> {
     match &request.experiment {
         Some(name) if request.papers.len() == 1 => experiment(manifest, name).map(drop),
         _ => Ok(()),

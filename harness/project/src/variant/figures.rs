@@ -10,7 +10,7 @@ use harness_core::{Axes, grid};
 use harness_report::Sweep;
 
 use super::sweep::main_metrics;
-use crate::request::RunRequest;
+use crate::request::ParsedRequest;
 
 /// The maximum number of values that are easily compared across panels.
 const FEW_VALUES: usize = 4;
@@ -20,7 +20,7 @@ const MAX_CURVES: usize = 6;
 
 /// Makes an experiment's figures and tables show all values of the swept axes, each apart from the others. Adds a
 /// figure if none of the paper's can, or if the final values are easier to read.
-pub(super) fn show_every_value(spec: &mut ExperimentSpec, request: &RunRequest) {
+pub(super) fn show_every_value(spec: &mut ExperimentSpec, request: &ParsedRequest) {
     let points = grid::points(spec, request.size);
     let swept = request.shown_axes(spec);
     let is_requested = |axis: &String| swept.contains(axis) || request.tunes(axis);
@@ -61,7 +61,7 @@ fn tuned_axes(spec: &ExperimentSpec) -> &[String] {
 pub(crate) fn show_swept_values(
     table: &mut TableSpec,
     spec: &ExperimentSpec,
-    request: &RunRequest,
+    request: &ParsedRequest,
 ) {
     let swept = request.shown_axes(spec).into_iter();
     for axis in swept.filter(|axis| tuned_axes(spec).contains(axis)) {
@@ -71,7 +71,7 @@ pub(crate) fn show_swept_values(
 }
 
 /// Returns a figure for an experiment that has none.
-pub(crate) fn default_figure(spec: &ExperimentSpec, request: &RunRequest) -> Option<Figure> {
+pub(crate) fn default_figure(spec: &ExperimentSpec, request: &ParsedRequest) -> Option<Figure> {
     let (swept, points) = (request.shown_axes(spec), grid::points(spec, request.size));
     let mut figure = main_figure(spec, &swept, &points)?;
     separate(&mut figure, &swept, &points);

@@ -24,7 +24,7 @@ pub(crate) use description::mark_as_variant;
 pub(crate) use editor::{apply_changes, check_experiment};
 pub use record::record;
 pub(crate) use record::{
-    PREFIX, SEPARATOR, VariantRecord, command, folder_name, folders, published_command, recorded,
-    reports, tables_folder,
+    PREFIX, SEPARATOR, VariantRecord, command, folders, published_command, recorded, reports,
+    tables_folder,
 };
 pub(crate) use sweep::{printed_sweeps, sweep};

@@ -17,23 +17,24 @@ use kit_files::axis::path_of;
 use serde_json::{Value, json};
 
 use crate::own_data;
-use crate::request::RunRequest;
-use crate::text::split;
+use crate::request::{ParsedRequest, RunRequest, VariantChange};
 use crate::workspace::layout::VARIANTS;
 use crate::workspace::{Project, typed_paths};
 
 /// Returns the command that repeats a request for one paper.
-pub(crate) fn command(project: &Project, slug: &str, request: &RunRequest) -> String {
+pub(crate) fn command(project: &Project, slug: &str, request: &ParsedRequest) -> String {
     if let Some(command) = request.own_command() {
         return command.to_owned();
     }
 
     let size = request.size.word();
-    let mut flags = request.flags();
     let mut target = slug.to_owned();
-    if let Some(experiment) = &request.experiment {
-        target = format!("{slug}/{experiment}");
-        flags.drain(..2);
+    let mut flags = Vec::new();
+    for change in request.changes() {
+        match change {
+            VariantChange::Experiment(name) => target = format!("{slug}/{name}"),
+            other => flags.extend(other.words()),
+        }
     }
 
     let command = format!("{} run {target} --size {size}", project.call());
@@ -43,23 +44,13 @@ pub(crate) fn command(project: &Project, slug: &str, request: &RunRequest) -> St
 }
 
 /// Returns the [`command`] for a page or an export, which must name no folder of this machine.
-pub(crate) fn published_command(project: &Project, slug: &str, request: &RunRequest) -> String {
+pub(crate) fn published_command(project: &Project, slug: &str, request: &ParsedRequest) -> String {
     typed_paths::published_command(&command(project, slug, request))
 }
 
-/// Returns the name of a variant's folder, or `None` for a paper's own cells. Unnamed variants get
-/// `seed-N`, `until-decided` or `timed` if that is their only change, and otherwise a digest of their options.
-pub(crate) fn folder_name(request: &RunRequest) -> Option<String> {
-    let flags = request.flags();
-    let name = match (&request.name, flags.as_slice()) {
-        (_, []) => return None,
-        (Some(name), _) => name.clone(),
-        (None, [flag, seed]) if flag == "--seed" => format!("seed-{seed}"),
-        (None, [flag]) if flag == "--until-decided" => "until-decided".to_owned(),
-        (None, [flag]) if flag == "--time" => "timed".to_owned(),
-        _ => digest(&flags, request),
-    };
-    Some(format!("{PREFIX}{name}"))
+/// Returns the name of a variant's folder, or `None` for a paper's own cells.
+fn folder_name(request: &ParsedRequest) -> Option<String> {
+    Some(format!("{PREFIX}{}", request.variant_name()?))
 }
 
 /// The prefix of variants' folders.
@@ -76,7 +67,7 @@ pub(crate) fn folders(root: &Path, name: &str) -> Vec<PathBuf> {
 pub(crate) const SEPARATOR: char = '@';
 
 /// Returns the folder in the store for the Parquet tables of a run's papers.
-pub(crate) fn tables_folder(project: &Project, request: &RunRequest) -> PathBuf {
+pub(crate) fn tables_folder(project: &Project, request: &ParsedRequest) -> PathBuf {
     let tables = project.store().join("tables").join(request.size.name());
     match folder_name(request) {
         None => tables,
@@ -89,28 +80,16 @@ pub(crate) fn tables_folder(project: &Project, request: &RunRequest) -> PathBuf 
 }
 
 /// Returns the parent of a variant's reports in this folder.
-pub(crate) fn reports(project: &Project, request: &RunRequest) -> PathBuf {
+pub(crate) fn reports(project: &Project, request: &ParsedRequest) -> PathBuf {
     let name = folder_name(request).unwrap_or_default();
     project.scratch(request.size).join(name)
-}
-
-fn digest(words: &[String], request: &RunRequest) -> String {
-    let mut hasher = blake3::Hasher::new();
-    if let Some(with) = &request.with {
-        hasher.update(with.text.as_bytes());
-    }
-    for word in words {
-        hasher.update(&(word.len() as u64).to_le_bytes());
-        hasher.update(word.as_bytes());
-    }
-    hasher.finalize().to_hex()[..12].to_owned()
 }
 
 /// A variant as recorded in a store.
 #[derive(Debug)]
 pub(crate) struct VariantRecord {
     pub(crate) path: PathBuf,
-    pub(crate) request: RunRequest,
+    pub(crate) request: ParsedRequest,
     /// The folder in which it was run; `None` in records of earlier releases.
     pub(crate) owner: Option<String>,
     /// Whether its reports went to `--out`.
@@ -140,7 +119,7 @@ impl VariantRecord {
 }
 
 /// Records a variant in the project's store, so that its cells are kept. `datasets` is the folder of its data.
-pub fn record(project: &Project, datasets: &Path, request: &RunRequest) -> Result<()> {
+pub fn record(project: &Project, datasets: &Path, request: &ParsedRequest) -> Result<()> {
     let mut papers = request.papers.clone();
     if papers.is_empty() {
         papers.extend(project.papers().iter().map(|paper| paper.slug.to_owned()));
@@ -154,7 +133,7 @@ pub fn record(project: &Project, datasets: &Path, request: &RunRequest) -> Resul
 fn write(
     store: &Path,
     datasets: &Path,
-    request: &RunRequest,
+    request: &ParsedRequest,
     owner: Option<&str>,
     papers: &[String],
 ) -> Result<()> {
@@ -164,7 +143,7 @@ fn write(
 
     let mut words = RunRequest {
         data: own_data::copies(datasets, request)?,
-        ..request.clone()
+        ..request.options()
     }
     .to_words();
     let folder = store.join(VARIANTS);
@@ -178,12 +157,8 @@ fn write(
         }
     }
 
-    let key: Vec<String> = words
-        .iter()
-        .cloned()
-        .chain(owner.map(str::to_owned))
-        .collect();
-    let path = folder.join(format!("{}.json", digest(&key, request)));
+    let key = words.iter().cloned().chain(owner.map(str::to_owned));
+    let path = folder.join(format!("{}.json", request.digest(key)));
     let text = json!({
         "schema": 1, "arguments": words, "files": files(request),
         "owner": owner, "out": request.out.is_some(), "papers": papers,
@@ -204,9 +179,10 @@ fn touch(path: &Path) -> std::io::Result<()> {
 }
 
 /// Returns the digests of the files that axes name as `file:PATH`.
-pub(crate) fn files(request: &RunRequest) -> BTreeMap<String, String> {
-    let texts = request.set.iter().chain(&request.case);
-    let values = texts.flat_map(|text| split(text));
+pub(crate) fn files(request: &ParsedRequest) -> BTreeMap<String, String> {
+    let in_cases = request.cases().flat_map(|case| case.values.values());
+    let lists = request.sets().map(|set| &set.values).chain(in_cases);
+    let values = lists.flatten();
     let paths = values.filter_map(|value| Some(value.split_once("file:")?.1.to_owned()));
 
     let with = request.with.iter();
@@ -273,7 +249,7 @@ fn read(path: &Path) -> Option<VariantRecord> {
 
     Some(VariantRecord {
         path: path.to_owned(),
-        request: RunRequest::from_words(words).ok()?,
+        request: ParsedRequest::new(RunRequest::from_words(words).ok()?),
         owner: value["owner"].as_str().map(str::to_owned),
         has_out: value["out"] == true,
         papers: serde_json::from_value(value["papers"].clone()).unwrap_or_default(),
@@ -289,6 +265,7 @@ mod tests {
 
     #[test]
     fn a_variant_is_known_by_what_it_changes() {
+        let folder_name = |options: &RunRequest| folder_name(&ParsedRequest::new(options.clone()));
         let own = RunRequest::default();
         let seed = |seed| RunRequest {
             seed: Some(seed),
@@ -321,9 +298,11 @@ mod tests {
             seed: Some(7),
             ..RunRequest::default()
         };
+        let request = ParsedRequest::new(request);
+        let own = ParsedRequest::new(RunRequest::default());
         let note = |request| write(folder.path(), Path::new(""), request, None, &[]);
         note(&request).expect("written");
-        note(&RunRequest::default()).expect("nothing to write");
+        note(&own).expect("nothing to write");
         fs::write(folder.path().join("variants/mine.json"), "{}").expect("written");
         // A record must not point outside the folder, since cleaning would remove that file.
         let other = json!({ "arguments": ["run", "--with", "../other.toml"] }).to_string();
@@ -344,6 +323,7 @@ mod tests {
             data: vec!["iris=mine.csv".into(), "wine=other.csv".into()],
             ..RunRequest::default()
         };
+        let request = ParsedRequest::new(request);
         let datasets = old.join(VARIANTS).join("data-0123456789ab");
         write(&old, &datasets, &request, None, &[]).expect("written");
         fs::rename(&old, &new).expect("a new name");

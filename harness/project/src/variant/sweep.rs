@@ -6,14 +6,14 @@ use harness_core::grid;
 use harness_core::manifest::{ExperimentSpec, FigureX, Manifest, SECONDS, TableSpec};
 use harness_report::{Sweep, TunedAxes};
 
-use crate::request::RunRequest;
+use crate::request::ParsedRequest;
 
 /// Returns the request for the table of an experiment of `manifest`. `original` is the paper's own manifest.
 pub(crate) fn sweep(
     original: &Manifest,
     manifest: &Manifest,
     spec: &ExperimentSpec,
-    request: &RunRequest,
+    request: &ParsedRequest,
 ) -> Sweep {
     let axes = request.shown_axes(spec);
     let own = original.experiment(&spec.name);
@@ -46,7 +46,7 @@ pub(crate) fn sweep(
 }
 
 /// Returns the requests for the tables that a run has printed. The answer about the user's table has none.
-pub(crate) fn printed_sweeps(manifest: &Manifest, request: &RunRequest) -> Vec<Sweep> {
+pub(crate) fn printed_sweeps(manifest: &Manifest, request: &ParsedRequest) -> Vec<Sweep> {
     if !manifest.is_paper() || !request.prints_tables() {
         return Vec::new();
     }

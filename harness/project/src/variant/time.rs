@@ -7,11 +7,11 @@ use harness_core::manifest::{
 
 use super::sweep::times;
 use crate::error::usage_error;
-use crate::request::RunRequest;
+use crate::request::ParsedRequest;
 use crate::variant::figures::{default_figure, show_swept_values};
 
 /// Gives each experiment the metric `seconds`, its targets and curves in seconds, and a table of the times.
-pub(crate) fn add_time(manifest: &mut Manifest, request: &RunRequest) -> Result<()> {
+pub(crate) fn add_time(manifest: &mut Manifest, request: &ParsedRequest) -> Result<()> {
     let slug = &manifest.paper.slug;
     if !manifest.is_paper() {
         return usage_error(format!(
@@ -36,7 +36,7 @@ pub(crate) fn add_time(manifest: &mut Manifest, request: &RunRequest) -> Result<
 }
 
 /// Draws each curve against seconds, unless a figure already shows times. Without curves, it draws the time itself.
-fn add_figures(spec: &mut ExperimentSpec, request: &RunRequest) {
+fn add_figures(spec: &mut ExperimentSpec, request: &ParsedRequest) {
     if spec.figures.iter().any(|figure| spec.draws_time(figure)) {
         return;
     }
@@ -84,7 +84,7 @@ fn in_seconds(model: Figure, is_curve: bool) -> Figure {
     figure
 }
 
-fn add_table(spec: &mut ExperimentSpec, request: &RunRequest) {
+fn add_table(spec: &mut ExperimentSpec, request: &ParsedRequest) {
     let mut table = TableSpec {
         id: "running-time".to_owned(),
         title: "Running time".to_owned(),

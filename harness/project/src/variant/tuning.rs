@@ -7,7 +7,7 @@ use harness_core::Paper;
 use harness_core::manifest::{ExperimentSpec, Manifest, tune_axes};
 
 use crate::error::{unknown, usage_error};
-use crate::request::RunRequest;
+use crate::request::ParsedRequest;
 
 /// Tunes each requested axis in those of the experiments that give it several values. Returns the experiments whose
 /// tuning has changed.
@@ -15,7 +15,7 @@ pub(super) fn apply(
     manifest: &mut Manifest,
     paper: &Paper,
     specs: &[ExperimentSpec],
-    request: &RunRequest,
+    request: &ParsedRequest,
 ) -> Result<Vec<String>> {
     let varies = |spec: &ExperimentSpec, axis: &str| spec.axis_values(axis, request.size).len() > 1;
     for axis in &request.tune {

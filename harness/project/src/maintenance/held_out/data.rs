@@ -10,7 +10,7 @@ use harness_scheduler::Datasets;
 
 use crate::maintenance::stability::STORE;
 use crate::own_data::{self, link};
-use crate::request::RunRequest;
+use crate::request::{ParsedRequest, RunRequest};
 use crate::workspace::Project;
 use crate::workspace::layout::VARIANTS;
 
@@ -41,6 +41,7 @@ pub(super) fn prepare(
     }
 
     let store = project.root.join(STORE);
+    let request = ParsedRequest::new(request);
     let converted =
         own_data::converted(project, &store, &request, |summary| project.notice(summary))?;
     if substitutes.is_empty() {

@@ -10,7 +10,7 @@ use kit_race::names::RECIPE;
 use crate::error::usage_error;
 use crate::execution::threads;
 use crate::optional::race::entries::warn;
-use crate::request::RunRequest;
+use crate::request::{ParsedRequest, RunRequest};
 use crate::selection::select;
 use crate::workspace::Project;
 
@@ -26,7 +26,9 @@ pub(super) fn fit(
     let mut omitted = Vec::new();
     loop {
         request.entries = Some(entrants.clone());
-        let race = select(project, &request)?.papers.swap_remove(0);
+        let race = select(project, &ParsedRequest::new(request.clone()))?
+            .papers
+            .swap_remove(0);
 
         // The cells without a method measure the speed-ups.
         let mut by_method = BTreeMap::<Option<&str>, f64>::new();

@@ -26,6 +26,7 @@ use kit_race::names::{RECIPE, short_name};
 
 use crate::error::{unknown, usage_error};
 use crate::records::inputs::with_digest;
+use crate::request::ParsedRequest;
 use crate::request::{RunRequest, variant_name};
 use crate::run::RunOutcome;
 use crate::text::split;
@@ -133,7 +134,8 @@ impl Project {
         }
 
         // A race's further experiments are about its own settings, so a variant leaves them out.
-        let is_reduced = run.is_variant() && race.manifest.experiments.len() > 1
+        let is_reduced = ParsedRequest::new(run.clone()).is_variant()
+            && race.manifest.experiments.len() > 1
             || !request.baselines.is_empty()
             || request.skips_speedups;
         if methods.is_empty() && problem.is_none() && !is_reduced {

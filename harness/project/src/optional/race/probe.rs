@@ -18,7 +18,7 @@ use crate::error::usage_error;
 use crate::optional::race::entries::journal::{RunCache, with_current_id};
 use crate::optional::race::entries::warn;
 use crate::own_data;
-use crate::request::RunRequest;
+use crate::request::{ParsedRequest, RunRequest};
 use crate::selection::{Selected, select};
 use crate::workspace::Project;
 
@@ -85,8 +85,9 @@ impl<'a> Prober<'a> {
             entries: Some(entrants.clone()),
             ..request.clone()
         };
-        let race = select(project, &request)?.papers.swap_remove(0);
-        let datasets = own_data::converted(project, &project.store(), &request, |_| ())?;
+        let parsed = ParsedRequest::new(request.clone());
+        let race = select(project, &parsed)?.papers.swap_remove(0);
+        let datasets = own_data::converted(project, &project.store(), &parsed, |_| ())?;
         let engine = Engine::open(project.store(), datasets, BuildFacts::UNSTATED)?;
         Ok(Self {
             project,

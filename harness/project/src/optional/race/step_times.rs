@@ -15,7 +15,7 @@ use kit_race::workload::{RunResult, result_key};
 
 use crate::optional::race::entries::journal::RunCache;
 use crate::own_data;
-use crate::request::RunRequest;
+use crate::request::ParsedRequest;
 use crate::run::PaperRun;
 use crate::staleness::recorded;
 use crate::workspace::Project;
@@ -44,7 +44,7 @@ impl Project {
 
     /// Returns each method's time per step in a finished race that measures speed-ups. It includes validation,
     /// except on a user's PyTorch model.
-    pub fn step_times(&self, request: &RunRequest, race: &PaperRun) -> Result<StepTimes> {
+    pub fn step_times(&self, request: &ParsedRequest, race: &PaperRun) -> Result<StepTimes> {
         if race
             .manifest
             .race()

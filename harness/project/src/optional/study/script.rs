@@ -9,7 +9,7 @@ use harness_report::ReportError;
 use harness_scheduler::Work;
 use harness_scheduler::source::{Source, Task};
 
-use crate::request::RunRequest;
+use crate::request::ParsedRequest;
 use crate::selection::Selected;
 use crate::variant::tables_folder;
 use crate::workspace::Project;
@@ -19,7 +19,7 @@ const RUNS_FILE: &str = "runs.csv";
 
 impl Project {
     /// Returns the CSV file with each run's settings, seed, metrics and folder, if a request has run a script.
-    pub fn runs_table(&self, request: &RunRequest, slug: &str) -> Option<PathBuf> {
+    pub fn runs_table(&self, request: &ParsedRequest, slug: &str) -> Option<PathBuf> {
         Some(tables_folder(self, request).join(slug).join(RUNS_FILE)).filter(|file| file.is_file())
     }
 }

@@ -23,7 +23,7 @@ use crate::publish::full_size::with_full_size;
 use crate::records::committed::{
     committed_folder, committed_origin, committed_results, context, methodology_link, reported_work,
 };
-use crate::request::RunRequest;
+use crate::request::{ParsedRequest, RunRequest};
 use crate::results::export::variant_run::{Definition, StoredRun};
 use crate::selection::Selected;
 use crate::selection::named;
@@ -94,7 +94,7 @@ impl Project {
         }
 
         if let Some((slug, _)) = paper.split_once('/') {
-            let run = RunRequest::new(paper, *size).resolved()?;
+            let run = RunRequest::new(paper, *size).parse()?;
             let stored = StoredRun::cached(self, &run, slug)?;
             return export_variant(self, request, &run, stored);
         }
@@ -199,7 +199,7 @@ fn export_committed(
 fn export_variant(
     project: &Project,
     request: &ExportRequest,
-    run: &RunRequest,
+    run: &ParsedRequest,
     stored: StoredRun,
 ) -> Result<Exported> {
     let target = &request.paper;

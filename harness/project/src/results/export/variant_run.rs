@@ -20,7 +20,7 @@ use crate::own_data;
 use crate::records::inputs::Inputs;
 use crate::records::latest;
 use crate::records::timings;
-use crate::request::RunRequest;
+use crate::request::ParsedRequest;
 use crate::selection::named::has_reported_cells;
 use crate::selection::{Selected, select, select_among};
 use crate::staleness::cache::stored_in;
@@ -98,7 +98,7 @@ impl StoredRun {
     }
 
     /// Reads one paper's results from the cache.
-    pub(crate) fn cached(project: &Project, request: &RunRequest, slug: &str) -> Result<Self> {
+    pub(crate) fn cached(project: &Project, request: &ParsedRequest, slug: &str) -> Result<Self> {
         let (mut selected, root_seed) = select_today(project, request, slug)?;
         let store = project.store();
         let mut engine = project.engine(&store, own_data::datasets(project, &store, request)?)?;
@@ -166,7 +166,7 @@ impl StoredRun {
     }
 
     /// Adds the times that a timed run has stored in the folder of its report.
-    fn restore_times(&mut self, request: &RunRequest, folder: &Path) -> Result<()> {
+    fn restore_times(&mut self, request: &ParsedRequest, folder: &Path) -> Result<()> {
         if request.time.is_some() {
             let timings = timings::read(folder)
                 .or_else(|error| usage_error(format!("{error:#}; repeat the timed run")))?;
@@ -267,7 +267,7 @@ fn choose_paper(papers: &[Paper], name: &str, wanted: &str) -> Result<Paper> {
 }
 
 /// Selects one paper's cells from today's manifest, and returns the root seed too.
-fn select_today(project: &Project, request: &RunRequest, slug: &str) -> Result<(Selected, u64)> {
+fn select_today(project: &Project, request: &ParsedRequest, slug: &str) -> Result<(Selected, u64)> {
     let selection = select(project, request)?;
     let mut papers = selection.papers.into_iter();
     match papers.find(|selected| selected.paper.slug == slug) {
@@ -283,10 +283,8 @@ fn select_recorded(
     slug: &str,
     report: &Report,
 ) -> Option<(Selected, u64)> {
-    let request = RunRequest {
-        is_replay: true,
-        ..record.request.clone()
-    };
+    let mut request = record.request.clone();
+    request.is_replay = true;
     let papers = reported_papers(project, record).into_iter();
     let papers = papers.filter_map(|mut paper| {
         let inputs = Inputs::of_variant(&report_folder(project, record, paper.slug))?;
@@ -335,7 +333,7 @@ fn select_nothing(project: &Project, slug: &str) -> Result<Selected> {
 /// Reads the tables of this name that hold the reported results, whichever folder wrote them. Returns their folder too.
 fn from_tables(
     project: &Project,
-    request: &RunRequest,
+    request: &ParsedRequest,
     slug: &str,
     rows: &[CellRow],
 ) -> Option<(RunTable, PathBuf)> {

@@ -73,7 +73,9 @@ mod tests {
     #[test]
     fn the_cells_are_those_of_the_experiments_and_the_claims() {
         let root = concat!(env!("CARGO_MANIFEST_DIR"), "/..");
-        let project = Project::open(root, Config::new(PAPERS, BuildFacts::UNSTATED)).unwrap();
+        let mut config = Config::new(PAPERS, BuildFacts::UNSTATED);
+        config.plugins = harness_cli::plugins();
+        let project = Project::open(root, config).unwrap();
         for paper in PAPERS {
             let manifest = project.load_whole(paper.slug).unwrap().manifest;
             for size in [Size::Smoke, Size::Paper] {

@@ -3,8 +3,8 @@
 use std::fs;
 use std::path::Path;
 
-use harness_project::race::{Leaderboard, RaceRequest, Standing};
 use harness_project::{BuildFacts, Config, Paper, Project, Size};
+use harness_race_plugin::{Leaderboard, RaceRequest, Races, Standing};
 use harness_testkit::tempfile::tempdir;
 
 static RACES: [&Paper; 3] = [&compression::RACE, &decentralised::RACE, &optimisers::RACE];
@@ -17,14 +17,14 @@ fn race(executable: &str) -> Vec<Standing> {
         std::os::unix::fs::symlink(repository.join(name), folder.path().join(name))
             .expect("a link");
     }
-    let project =
-        Project::open(folder.path(), Config::new(&RACES, BuildFacts::UNSTATED)).expect("a project");
+    let mut config = Config::new(&RACES, BuildFacts::UNSTATED);
+    config.plugins.push(&Races);
+    let project = Project::open(folder.path(), config).expect("a project");
     let mut request = RaceRequest::default();
     request.run.size = Size::Smoke;
     request.entries.push(executable.into());
-    let outcome = project
-        .race(&request)
-        .unwrap_or_else(|error| panic!("{error}"));
+    let outcome =
+        harness_race_plugin::race(&project, &request).unwrap_or_else(|error| panic!("{error}"));
     let paper = &outcome.papers[0];
     let page = fs::read_to_string(paper.folder.join("README.md")).expect("a page");
     assert!(page.contains("beat every baseline?"), "{page}");

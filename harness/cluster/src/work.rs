@@ -4,7 +4,6 @@ use std::path::Path;
 
 use anyhow::Result;
 use harness_project::execution::{execute, threads};
-use harness_project::race::load_entries;
 use harness_project::selection::{select, work};
 use harness_project::{Project, Purpose, own_data, usage_error};
 use harness_scheduler::Summary;
@@ -43,7 +42,9 @@ pub fn run_shard(
         return usage_error("a manifest has changed since this was submitted; submit again");
     }
 
-    let _entries = load_entries(&submitted.request)?;
+    let request = &submitted.request;
+    let generated = request.generated.as_ref().map(|it| it.text.as_str());
+    let _entries = project.restart_entries(request.entries.as_ref(), generated)?;
     let plan = engine.plan(work(&selection, cells))?;
     if plan.misses().next().is_some() {
         let machine = u32::try_from(shard.number).unwrap_or(u32::MAX);

@@ -14,7 +14,7 @@ mod race;
 mod run;
 
 pub(crate) use self::cluster::{MergeArguments, Scheduler, SubmitArguments, WorkArguments};
-pub(crate) use self::race::RaceArguments;
+pub use self::race::{EntryArguments, RaceArguments};
 pub(crate) use self::run::RunArguments;
 
 /// Reproduce published results in optimisation and learning theory, and test their claims

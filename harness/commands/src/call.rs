@@ -31,7 +31,7 @@ pub(crate) fn cargo() -> Option<OsString> {
 }
 
 /// Returns the command that the user typed. An absolute path usually comes from another program, and is ignored.
-pub(crate) fn typed() -> Option<String> {
+pub fn typed() -> Option<String> {
     if env::var_os("CARGO").is_some() || launcher().is_some() {
         return launcher().or_else(|| cargo().map(|_| ALIAS.to_owned()));
     }
@@ -50,7 +50,7 @@ pub(crate) fn get() -> Option<&'static str> {
 }
 
 /// Returns the program's name for a command that is not in backticks.
-pub(crate) fn of(project: &Project) -> &'static str {
+pub fn of(project: &Project) -> &'static str {
     get().unwrap_or(project.call())
 }
 

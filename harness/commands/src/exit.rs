@@ -2,7 +2,7 @@
 
 /// The status of a command that returned no error.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Status {
+pub enum Status {
     /// Exit code 0.
     Success,
     /// Exit code 1: a difference, a failed cell or a vacuous claim (one that could not fail).
@@ -12,7 +12,8 @@ pub(crate) enum Status {
 }
 
 impl Status {
-    pub(crate) const fn success_if(is_success: bool) -> Self {
+    /// Returns [`Self::Success`] or [`Self::Difference`].
+    pub const fn success_if(is_success: bool) -> Self {
         if is_success {
             Self::Success
         } else {

@@ -1,10 +1,10 @@
-//! Hands a command from the program with only the core papers over to the whole one, if it needs the others.
+//! Hands a command from the program with only the core papers over to the whole one, if it needs other papers or
+//! a plug-in.
 
 use std::os::unix::process::CommandExt as _;
 use std::{env, process};
 
 use anyhow::{Context as _, Result};
-use harness_core::manifest;
 use harness_project::{Project, usage_error};
 
 use crate::args::Command;
@@ -15,13 +15,19 @@ use crate::session::Session;
 /// Cargo's arguments that start the whole program.
 const RUN_WHOLE_PROGRAM: &str = "run --release -p reproduce --bin reproduce --";
 
-/// Returns if this program gives the same answer as the whole one. Otherwise the launcher or Cargo, whichever started
-/// this process, replaces it.
+/// The folders of a store in which plug-ins save runs. Only they can tell which files are theirs.
+const SAVED_RUNS: [&str; 2] = ["script-runs", "trials"];
+
+/// Returns if this program gives the same answer as the whole one, and otherwise hands over.
 pub(crate) fn hand_over_if_incomplete(session: &Session, command: &Command) -> Result<()> {
     if is_complete(session.project()?, command) {
         return Ok(());
     }
+    hand_over()
+}
 
+/// Replaces this process by the launcher or Cargo, whichever started it.
+pub(crate) fn hand_over() -> Result<()> {
     let arguments = env::args_os().skip(1);
     if call::launcher().is_some() {
         let mut launcher = process::Command::new("bash");
@@ -41,23 +47,17 @@ pub(crate) fn hand_over_if_incomplete(session: &Session, command: &Command) -> R
     ))
 }
 
-/// Returns whether a command needs neither another paper nor the files that the whole program embeds.
+/// Returns whether a command needs no other paper, no plug-in and none of the files that the whole program embeds.
 fn is_complete(project: &Project, command: &Command) -> bool {
-    // This parses a manifest, so it is asked last.
-    let is_study = || {
-        let mut papers = project.papers().iter();
-        papers.all(|paper| manifest::study(paper.manifest).is_some())
-    };
     let has = |name: &String| name != "all" && !project.needs_uncompiled(name);
     // An empty list selects every paper.
     let has_all = |names: &[String]| !names.is_empty() && names.iter().all(has);
 
     match command {
-        Command::New(new) => new.command.is_some() || new.results.is_some(),
-        Command::Completions { .. } | Command::Submit(_) => false,
-        _ if project.uncompiled_slugs().next().is_none() && is_study() => true,
         // A paper in another language may read the embedded datasets.
         _ if !project.has_core_paper() => false,
+        // The overview and the site cover every paper of the project.
+        _ if project.lacks_plugin() => false,
         Command::Run(run) => has_all(&run.papers),
         Command::Verify(verify) => has_all(&verify.papers),
         // `--fix` renews pages that list every paper, and a file for `--with` may extend any of them.
@@ -70,7 +70,12 @@ fn is_complete(project: &Project, command: &Command) -> bool {
         Command::Show { what, .. } => has(what),
         Command::Open { what } | Command::Explain { what, .. } => what.as_ref().is_some_and(has),
         Command::Export(export) => has(&export.paper),
-        Command::Clean { papers, stale } => !stale && papers.iter().all(has),
+        Command::Clean { papers, stale } => {
+            let has_saved_runs = SAVED_RUNS
+                .iter()
+                .any(|name| project.store().join(name).exists());
+            !stale && papers.iter().all(has) && !(papers.is_empty() && has_saved_runs)
+        }
         Command::Status { .. } | Command::Data { .. } => true,
         _ => false,
     }

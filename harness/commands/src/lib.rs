@@ -14,7 +14,6 @@ mod looks;
 mod output;
 mod plot;
 mod progress;
-mod race;
 mod rebuild;
 mod remedies;
 mod session;
@@ -22,7 +21,6 @@ mod shipped;
 mod shorthand;
 mod statements;
 mod status_file;
-mod study;
 mod summary;
 mod suspect;
 mod sweep;
@@ -46,7 +44,25 @@ pub use harness_compiled::record;
 use rebuild::Record;
 #[doc(hidden)]
 pub use rebuild::with_record;
-use session::Session;
+use session::plugin::{CommandPlugin, PluginCommand};
+use session::{Program, Session};
+
+/// The interface of a plug-in, and the parts of the commands that it can use.
+pub mod plugin {
+    pub use crate::args::{EntryArguments, RaceArguments};
+    pub use crate::call::{of as program_name, typed as typed_program_name};
+    pub use crate::commands::new::files::{ATTRIBUTES, Changes};
+    pub use crate::commands::plan::print_plan;
+    pub use crate::exit::Status;
+    pub use crate::session::Session;
+    pub use crate::session::plugin::{CommandPlugin, NewStudy, PluginCommand, SummaryParts};
+    pub use crate::summary::tables_line;
+
+    /// Formats text for the terminal.
+    pub mod output {
+        pub use crate::output::{columns, grouped, headed, wrapped};
+    }
+}
 
 /// Expands to the [`BuildFacts`] that the program's build script generated.
 ///
@@ -61,26 +77,28 @@ macro_rules! facts {
     };
 }
 
-/// Runs the command line, and returns its exit code.
-pub fn main(config: Config) -> ExitCode {
-    run(config, |_, _| Ok(()))
+/// Runs the command line, and returns its exit code. The plug-ins replace those of `config`.
+pub fn main(config: Config, plugins: &'static [&'static dyn CommandPlugin]) -> ExitCode {
+    run(Program {
+        config,
+        plugins,
+        is_partial: false,
+    })
 }
 
-/// Like [`main`], for this repository's program with only the core papers.
+/// Like [`main`], for this repository's program with only the core papers and no plug-ins.
 pub fn main_core(papers: &'static [&'static Paper], facts: BuildFacts) -> ExitCode {
-    run(
-        Config::new(papers, facts),
-        handover::hand_over_if_incomplete,
-    )
+    run(Program {
+        config: Config::new(papers, facts),
+        plugins: &[],
+        is_partial: true,
+    })
 }
-
-/// A step before the command, with which the program of the core papers hands over to the whole one.
-type Prepare = fn(&Session, &Command) -> Result<()>;
 
 /// Parses the command line, runs the command, and returns its exit code.
-fn run(config: Config, prepare: Prepare) -> ExitCode {
+fn run(program: Program) -> ExitCode {
     output::respect_unforced_colours();
-    let unchecked = match Record::of(&config.facts).rebuild_if_outdated() {
+    let unchecked = match Record::of(&program.config.facts).rebuild_if_outdated() {
         Ok(unchecked) => unchecked,
         Err(error) => return ExitCode::from(print_error(&error)),
     };
@@ -100,8 +118,8 @@ fn run(config: Config, prepare: Prepare) -> ExitCode {
     let default = || Command::Run(args::RunArguments::default());
     let command = arguments.command.unwrap_or_else(default);
     let unchecked = unchecked.filter(|_| rebuild::needs_current_code(&command));
-    let session = Session::new(arguments.common, config, unchecked);
-    let code = match run_command(&session, command, shorthand_word.as_deref(), prepare) {
+    let session = Session::new(arguments.common, program, unchecked);
+    let code = match run_command(&session, command, shorthand_word.as_deref()) {
         Ok(Status::Success) => 0,
         Ok(Status::Difference) => 1,
         Ok(Status::Interrupted) => interrupt::exit_code(),
@@ -115,14 +133,15 @@ fn run_command(
     session: &Session,
     command: Command,
     shorthand_word: Option<&str>,
-    prepare: Prepare,
 ) -> Result<Status> {
     // A download leaves nothing inconsistent, so Ctrl-C may end it at once.
     if !matches!(command, Command::Data { .. }) {
         interrupt::listen()?;
     }
 
-    prepare(session, &command)?;
+    if session.is_partial {
+        handover::hand_over_if_incomplete(session, &command)?;
+    }
     if let Some(word) = shorthand_word {
         shorthand::check(session, word)?;
     }
@@ -146,7 +165,7 @@ fn print_error(error: &anyhow::Error) -> u8 {
 fn dispatch(session: &Session, command: Command) -> Result<Status> {
     match command {
         Command::Run(run) => commands::run::run(session, run),
-        Command::Race(race) => commands::race::race(session, race),
+        Command::Race(race) => session.delegate(PluginCommand::Race(&race)),
         Command::List { papers } => commands::list::list(session, &papers),
         Command::Search { words } => commands::search::search(session, &words),
         Command::Check(arguments) => commands::check::check(session, &arguments),

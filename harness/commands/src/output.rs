@@ -152,7 +152,7 @@ fn min_width(text: &str) -> usize {
 }
 
 /// Wraps text to the terminal's width.
-pub(crate) fn wrapped(text: &str) -> String {
+pub fn wrapped(text: &str) -> String {
     fitted(&call::adapt(text), &Term::stdout())
 }
 
@@ -178,7 +178,7 @@ pub(crate) fn one_line(text: &str) -> String {
 }
 
 /// Aligns rows in columns, wrapping the widest columns to fit the terminal.
-pub(crate) fn columns(rows: &[Vec<String>]) -> String {
+pub fn columns(rows: &[Vec<String>]) -> String {
     layout(rows, width().unwrap_or(usize::MAX))
 }
 
@@ -281,7 +281,7 @@ fn with_digits(value: f64, digits: i32) -> String {
 }
 
 /// Returns each distinct message once, in order, with the claims that have it.
-pub(crate) fn grouped<'a, T: PartialEq>(
+pub fn grouped<'a, T: PartialEq>(
     messages: impl Iterator<Item = (&'a str, T)>,
 ) -> Vec<(Vec<&'a str>, T)> {
     let mut groups: Vec<(Vec<&str>, T)> = Vec::new();
@@ -295,7 +295,7 @@ pub(crate) fn grouped<'a, T: PartialEq>(
 }
 
 /// Starts the rows for [`columns`] with these headings.
-pub(crate) fn headed(headings: &[&str]) -> Vec<Vec<String>> {
+pub fn headed(headings: &[&str]) -> Vec<Vec<String>> {
     vec![headings.iter().map(|&text| text.to_owned()).collect()]
 }
 

@@ -1,5 +1,7 @@
 //! The global options and the project of one invocation.
 
+pub(crate) mod plugin;
+
 use std::cell::OnceCell;
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -8,17 +10,30 @@ use anyhow::Result;
 use harness_project::{Config, Project};
 use serde_json::Value;
 
+use self::plugin::CommandPlugin;
 use crate::args::GlobalOptions;
 use crate::progress::TerminalObserver;
 use crate::rebuild::Record;
 use crate::{call, output, remedies};
 
+/// What a program consists of.
+pub(crate) struct Program {
+    pub(crate) config: Config,
+    pub(crate) plugins: &'static [&'static dyn CommandPlugin],
+    pub(crate) is_partial: bool,
+}
+
 /// The state that every command receives.
-pub(crate) struct Session {
+pub struct Session {
     pub(crate) quiet: bool,
     pub(crate) verbose: bool,
-    pub(crate) json: bool,
-    pub(crate) config: Config,
+    /// Whether results are printed as JSON.
+    pub json: bool,
+    /// The settings with which the project is opened.
+    pub config: Config,
+    pub(crate) plugins: &'static [&'static dyn CommandPlugin],
+    /// Whether this is the program with only the core papers, which hands other commands over.
+    pub(crate) is_partial: bool,
     root: Option<PathBuf>,
     project: OnceCell<Project>,
     /// The program's sources, if they must still be compared with the project's.
@@ -26,11 +41,7 @@ pub(crate) struct Session {
 }
 
 impl Session {
-    pub(crate) fn new(
-        common: GlobalOptions,
-        mut config: Config,
-        unchecked: Option<Record>,
-    ) -> Self {
+    pub(crate) fn new(common: GlobalOptions, program: Program, unchecked: Option<Record>) -> Self {
         let GlobalOptions {
             root,
             store,
@@ -38,6 +49,12 @@ impl Session {
             verbose,
             json,
         } = common;
+        let Program {
+            mut config,
+            plugins,
+            is_partial,
+        } = program;
+        config.plugins = plugins.iter().map(|plugin| *plugin as _).collect();
         remedies::set_options(root.as_deref(), store.as_deref());
         config.store = store;
         config.observer = Arc::new(TerminalObserver { quiet, json });
@@ -46,6 +63,8 @@ impl Session {
             verbose,
             json,
             config,
+            plugins,
+            is_partial,
             root,
             project: OnceCell::new(),
             unchecked,
@@ -53,7 +72,7 @@ impl Session {
     }
 
     /// Returns the project, which is opened on first use.
-    pub(crate) fn project(&self) -> Result<&Project> {
+    pub fn project(&self) -> Result<&Project> {
         if let Some(project) = self.project.get() {
             return Ok(project);
         }
@@ -77,7 +96,7 @@ impl Session {
     }
 
     /// Prints a command's result as JSON or as text, or not at all in quiet mode.
-    pub(crate) fn print_result(&self, value: &Value, text: &str) -> Result<()> {
+    pub fn print_result(&self, value: &Value, text: &str) -> Result<()> {
         if self.json {
             output::json(value)
         } else if self.quiet {

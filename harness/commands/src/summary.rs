@@ -8,7 +8,6 @@ use std::path::Path;
 use anyhow::Result;
 use harness_core::Size;
 use harness_core::claims::{Claim, Counts, Finding, Kind, Verdict};
-use harness_project::race::Leaderboard;
 use harness_project::text::count;
 use harness_project::{PaperRun, Project, RunOutcome, RunRequest};
 use harness_report::{Results, SweepTable, citation};
@@ -16,8 +15,8 @@ use serde_json::{Value, json};
 
 use self::papers::{Detail, many_papers, table_of_answers};
 use crate::output;
-use crate::race::leaderboard::leaderboard_text;
 use crate::session::Session;
+use crate::session::plugin::SummaryParts;
 use crate::statements;
 use crate::verdicts::Shown;
 
@@ -120,13 +119,18 @@ pub(crate) fn summary(session: &Session, outcome: &RunOutcome) -> Result<String>
         }
     }
 
+    let mut parts = SummaryParts::default();
+    if let [paper] = papers
+        && let Some(plugin) = session.plugin(project, &paper.manifest)
+    {
+        parts = plugin.summarise(project, request, paper);
+    }
+
     let detail = Detail::of(papers, session.verbose);
     lines.extend(match papers {
-        [paper] => match Leaderboard::new(&paper.results()) {
-            Some(board) if request.claim.is_none() && request.cell.is_none() => {
-                vec![leaderboard_text(&paper.results(), &board)]
-            }
-            _ => one_paper(project, request, paper, session.verbose, &mut shown),
+        [paper] => match parts.replacement.take() {
+            Some(text) => vec![text],
+            None => one_paper(project, request, paper, &parts, session.verbose, &mut shown),
         },
         _ => many_papers(project, request, papers, detail, &mut shown),
     });
@@ -141,7 +145,7 @@ pub(crate) fn summary(session: &Session, outcome: &RunOutcome) -> Result<String>
                 .to_owned(),
         );
     }
-    lines.extend(report_paths(project, outcome, session.verbose));
+    lines.extend(report_paths(project, outcome, &parts, session.verbose));
     lines.extend(crate::looks::advice(project, outcome));
     if size != Size::Smoke {
         let advice = |paper| crate::timing::advice(project, request, paper);
@@ -156,7 +160,7 @@ pub(crate) fn summary(session: &Session, outcome: &RunOutcome) -> Result<String>
 }
 
 /// Says where the Parquet tables are, unless they could not be written.
-pub(crate) fn tables_line(outcome: &RunOutcome) -> Option<String> {
+pub fn tables_line(outcome: &RunOutcome) -> Option<String> {
     let folder = outcome.tables.as_ref()?;
     let folder = match outcome.papers.as_slice() {
         [paper] => folder.join(paper.paper.slug),
@@ -166,13 +170,16 @@ pub(crate) fn tables_line(outcome: &RunOutcome) -> Option<String> {
 }
 
 /// Says where the tables and the reports are.
-fn report_paths(project: &Project, outcome: &RunOutcome, verbose: bool) -> Vec<String> {
+fn report_paths(
+    project: &Project,
+    outcome: &RunOutcome,
+    parts: &SummaryParts,
+    verbose: bool,
+) -> Vec<String> {
     let mut lines = Vec::from_iter(tables_line(outcome));
     if let [paper] = outcome.papers.as_slice() {
         let slug = paper.paper.slug;
-        if let Some(file) = project.runs_table(&outcome.request, slug) {
-            lines.push(format!("Every run: {}", file.display()));
-        }
+        lines.extend_from_slice(&parts.paths);
         lines.push(format!(
             "Report: {}",
             paper.folder.join("README.md").display()
@@ -223,7 +230,7 @@ fn smoke_summary(project: &Project, outcome: &RunOutcome) -> String {
     let cells = count(summary.cached + summary.ran, "cell");
     let line = match (summary.failed, outcome.is_success) {
         (0, true) if outcome.papers.len() == 1 && outcome.request.is_variant() => {
-            let paths = report_paths(project, outcome, false).join("\n");
+            let paths = report_paths(project, outcome, &SummaryParts::default(), false).join("\n");
             return format!("Size smoke: {cells} ran without errors.\n{paths}");
         }
         (0, true) => {
@@ -271,6 +278,7 @@ fn one_paper(
     project: &Project,
     request: &RunRequest,
     paper: &PaperRun,
+    parts: &SummaryParts,
     verbose: bool,
     shown: &mut Shown,
 ) -> Vec<String> {
@@ -281,7 +289,7 @@ fn one_paper(
     lines.extend(paper.answer.iter().map(|text| output::wrapped(text) + "\n"));
 
     let results = paper.results();
-    lines.extend(crate::study::lines(&results));
+    lines.extend_from_slice(&parts.results);
     if has_answer(request) && !paper.claims.is_empty() {
         lines.extend(answer_lines(project, paper, &results, verbose));
 
@@ -304,7 +312,7 @@ fn one_paper(
     }
 
     lines.extend(claim_lines(
-        project, request, paper, &results, verbose, shown,
+        project, request, paper, &results, parts, verbose, shown,
     ));
     lines
 }
@@ -362,6 +370,7 @@ fn claim_lines(
     request: &RunRequest,
     paper: &PaperRun,
     results: &Results<'_>,
+    parts: &SummaryParts,
     verbose: bool,
     shown: &mut Shown,
 ) -> Vec<String> {
@@ -413,7 +422,7 @@ fn claim_lines(
             .iter()
             .map(|caveat| output::wrapped(caveat)),
     );
-    lines.extend(crate::study::notes(paper, results));
+    lines.extend_from_slice(&parts.notes);
     lines.extend(advice(project, request, paper, |_| true));
     lines
 }

@@ -9,6 +9,9 @@ use harness_report::{StatementRow, deciding_test, describe_bound, missing_number
 
 use crate::output::{self, Colour};
 
+/// The number of words in a verdict line, after the claim's id and a verdict of up to two words.
+const MAX_WORDS: usize = 22;
+
 /// The claims that a command's output explains, by paper and id, so that none is explained twice.
 #[derive(Default)]
 pub(crate) struct Shown {
@@ -77,7 +80,7 @@ impl Shown {
                 .flatten()
                 .unwrap_or_else(|| describe(paper, claim, finding, !has_own_summary));
             let lines = if has_own_summary {
-                crate::study::verdict_lines(&sentences)
+                verdict_lines(&sentences)
             } else {
                 vec![sentences.join(" ")]
             };
@@ -140,6 +143,19 @@ pub(crate) const fn colour(verdict: Verdict) -> Colour {
         Verdict::Inconclusive => Colour::Yellow,
         Verdict::Untested => Colour::Dim,
     }
+}
+
+/// Packs the sentences of a verdict into short lines.
+fn verdict_lines(sentences: &[String]) -> Vec<String> {
+    let mut lines: Vec<Vec<&str>> = Vec::new();
+    for sentence in sentences {
+        let words: Vec<&str> = sentence.split_whitespace().collect();
+        match lines.last_mut() {
+            Some(line) if line.len() + words.len() <= MAX_WORDS => line.extend(words),
+            _ => lines.extend(words.chunks(MAX_WORDS).map(<[&str]>::to_vec)),
+        }
+    }
+    lines.iter().map(|words| words.join(" ")).collect()
 }
 
 /// Returns a claim's sentence with the measurement that decided it, or the reason why nothing did. A study lists its

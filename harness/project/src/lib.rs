@@ -43,7 +43,6 @@ mod error;
 pub mod execution;
 mod loading;
 mod maintenance;
-mod optional;
 pub mod own_data;
 mod publish;
 mod records;
@@ -66,7 +65,6 @@ pub use maintenance::clean::Cleanup;
 pub use maintenance::held_out::{HeldOutOutcome, HeldOutPlan};
 pub use maintenance::stability::{FragileClaim, StabilityRequest};
 pub use maintenance::update::{UpdateRequest, Updated};
-pub use optional::race;
 pub use polars;
 pub use polars::prelude::DataFrame;
 pub use publish::changes::Changes;
@@ -91,3 +89,16 @@ pub use workspace::config::{Config, Release};
 pub use workspace::observer::{Batch, Monitor, Observer, Purpose};
 pub use workspace::release::Installation;
 pub use workspace::{LoadedPaper, Project, experiment, layout, outline};
+
+/// The interface of a plug-in, and the steps of a project that only plug-ins need.
+pub mod plugin {
+    pub use crate::records::committed::committed_folder;
+    pub use crate::records::inputs::with_digest;
+    pub use crate::staleness::is_report_stale;
+    pub use crate::staleness::recorded::read as read_recorded;
+    pub use crate::staleness::smoke::has_result;
+    pub use crate::variant::tables_folder;
+    pub use crate::workspace::plugin::{
+        Entries, EntryInputs, EntrySupport, Hooks, OpenedSource, PairCheck, Plugin,
+    };
+}

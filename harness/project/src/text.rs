@@ -29,7 +29,7 @@ pub(crate) fn split_experiment(name: &str) -> (Option<String>, &str) {
 }
 
 /// Splits at commas. A comma after a backslash is part of the value.
-pub(crate) fn split(values: &str) -> Vec<String> {
+pub fn split(values: &str) -> Vec<String> {
     const HIDDEN: &str = "\u{0}";
     let values = values.replace("\\,", HIDDEN);
     let parts = values.split(',');

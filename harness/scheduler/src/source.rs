@@ -22,6 +22,13 @@ use crate::worker::protocol::seed_from;
 pub use crate::worker::recheck::{Recheck, budget, is_neutral};
 pub use crate::worker::sources::Sources;
 
+/// Returns whether a file has the extension of a scripting language.
+pub fn is_code(name: &Path) -> bool {
+    const CODE: [&str; 8] = ["py", "sh", "r", "R", "jl", "m", "lua", "js"];
+    name.extension()
+        .is_some_and(|extension| CODE.iter().any(|code| extension == *code))
+}
+
 /// A source of results that replaces a worker's processes.
 pub trait Source: Debug + Send + Sync + RefUnwindSafe + UnwindSafe {
     /// Returns the runs of a table, which are read directly and never stored.

@@ -29,7 +29,6 @@ pub use self::proposal::Proposal;
 pub use self::run_folder::{count_outputs, remove_outputs};
 use self::script::Script;
 use self::table::Table;
-pub use self::workspace::is_code;
 
 /// The version of the readers of tables. Raise it when they read the same bytes as other numbers.
 const READERS: &str = "7";

@@ -15,6 +15,7 @@ use std::os::unix::fs::symlink;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
+pub(super) use harness_scheduler::source::is_code;
 pub(super) use kit_tracker::LEVELS;
 pub(super) use kit_tracker::fingerprint::{content, stamp, variable, variable_name};
 use rustix::fs::{AtFlags, CWD, Timespec, Timestamps, utimensat};
@@ -27,8 +28,6 @@ pub(super) use self::fingerprint::{
 pub(super) use self::listing::Listing;
 use crate::run_folder::glob;
 
-/// The extensions of source files.
-const CODE: [&str; 8] = ["py", "sh", "r", "R", "jl", "m", "lua", "js"];
 /// The time of every copy and link in seconds, which a read or a write replaces. ZIP files admit none before 1980.
 const BACKDATED_SECONDS: u32 = 1_000_000_000;
 
@@ -270,11 +269,6 @@ pub(super) fn is_environment(folder: &Path) -> bool {
     ["pyvenv.cfg", "conda-meta"]
         .iter()
         .any(|mark| folder.join(mark).exists())
-}
-
-/// Returns whether a file has the extension of a scripting language.
-pub fn is_code(name: &Path) -> bool {
-    has_extension(name, &CODE)
 }
 
 /// Returns whether a file's name suggests a saved model, which may also be a pretrained one.

@@ -1,6 +1,6 @@
 //! The program that `just reproduce` and `cargo reproduce` start. It has only the five core papers, so a first result
-//! does not wait for the others to compile. It hands commands that need those over to `reproduce`, with which it shares
-//! all compiled crates and cached results.
+//! does not wait for the others, or for studies and races, to compile. It hands commands that need those over to
+//! `reproduce`, with which it shares all compiled crates and cached results.
 
 // The facts that the build script generates name their types through `harness_cli`.
 extern crate harness_commands as harness_cli;

@@ -124,24 +124,13 @@ fn the_files_of_these_crates_have_no_cycles() {
         "performance",
         "project",
         "race",
+        "race/plugin",
+        "study/plugin",
         "study/report",
     ] {
         let imports = imports(&sources(name));
         assert!(imports.values().any(|used| !used.is_empty()), "{name}");
         assert_eq!(cyclic(&imports), [""; 0], "cycles in harness/{name}");
-    }
-}
-
-#[test]
-fn the_executor_knows_nothing_about_races_or_studies() {
-    let sources = sources("project");
-    let executor = ["execution", "executor"].map(str::to_owned).to_vec();
-    for module in reachable(&imports(&sources), &executor) {
-        let is_excluded = |name: &String| ["maintenance", "race", "study"].contains(&name.as_str());
-        assert!(!module.iter().any(is_excluded), "{module:?}");
-    }
-    for word in ["kit_race", "Race", "Study", "study("] {
-        assert!(!sources[&executor].contains(word), "{word}");
     }
 }
 
@@ -227,14 +216,11 @@ fn an_import_or_a_method_of_a_later_folder_is_found() {
 
 #[test]
 fn each_folder_of_the_project_crate_uses_only_earlier_ones() {
-    let mut sources = sources("project");
+    let sources = sources("project");
     let order = project_folders();
     let folders = sources.keys().filter(|module| module.len() > 1);
     let folders: BTreeSet<&String> = folders.map(|module| &module[0]).collect();
     assert_eq!(folders, order.iter().collect(), "the table in its README");
-
-    // Races and studies are not yet ordered.
-    sources.retain(|module, _| module.first().is_none_or(|name| name != "optional"));
     assert_eq!(uses_against_order(&sources, &order), [""; 0]);
 }
 
@@ -246,8 +232,10 @@ fn only_one_judge_gives_verdicts_outside_the_core() {
         "cluster",
         "project",
         "race",
+        "race/plugin",
         "report",
         "site",
+        "study/plugin",
         "study/report",
     ] {
         let modules = sources(name).into_iter();
@@ -285,18 +273,14 @@ const CROSSINGS: &[(&str, &str)] = &[
     ("core", "claims/bracket"),
     // Adds the user's data to a request's papers.
     ("project", "selection"),
-    // Gives the executor the `Hooks` of a race's entries: their saved trials, failure rule and scores.
-    ("project", "execution"),
-    // Prepare the user's data, estimate a race's time, and list a script's runs and each run's inputs.
-    ("project", "run/conclude run/inputs run/runner run/writing"),
+    // Prepare the user's data, and record it among a run's inputs.
+    ("project", "run/conclude run/inputs run/runner"),
     // Look up the cached results of a run on the user's data.
     ("project", "run/explain staleness/warnings"),
-    // Ask which files and variables a script has read.
-    ("project", "staleness/cached_runs staleness/recording"),
     // Collect the comparison on the user's data, write its Parquet table, and name its curves.
     ("report", "collect frames page/plots"),
-    // Print their results, create them and submit races.
-    ("commands", "summary verdicts commands/new args/cluster"),
+    // `submit` has the options of a race's entries.
+    ("commands", "args/cluster"),
 ];
 
 #[test]

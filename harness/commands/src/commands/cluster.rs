@@ -17,18 +17,10 @@ pub(crate) fn submit(session: &Session, arguments: SubmitArguments) -> Result<St
     let dry_run = arguments.run.plan;
     let project = session.project()?;
 
-    let race = arguments
-        .entries
-        .request(arguments.run.into(), |name| project.has_paper(name));
-    let is_plain_run = race.entries.is_empty()
-        && race.problem.is_none()
-        && race.baselines.is_empty()
-        && !race.skips_speedups;
-    let run = if is_plain_run {
-        race.run
-    } else {
-        project.prepare_race(&race)?.run
-    };
+    let mut run = arguments.run.into();
+    for plugin in session.plugins {
+        run = plugin.prepare_submission(project, run, &arguments.entries)?;
+    }
 
     let request = SubmitRequest {
         run,

@@ -24,6 +24,13 @@ pub(crate) fn compare(
     fail_on_regression: bool,
 ) -> Result<Status> {
     let comparisons = session.project()?.compare(&names[0], &names[1..])?;
+    // A plug-in has nothing to say about equal reports, unless everything that was compared is listed or counted.
+    let lists_all = session.json || session.verbose || markdown || fail_on_regression;
+    let mut unchecked = comparisons.iter().flat_map(|it| it.without_plugin.values());
+    if session.is_partial && unchecked.any(|differs| *differs || lists_all) {
+        crate::handover::hand_over()?;
+    }
+
     if session.json {
         let documents: Vec<Value> = comparisons.iter().map(as_json).collect();
         output::json(&json!({ "schema": 1, "comparisons": documents }))?;

@@ -24,8 +24,14 @@ pub(crate) fn list(session: &Session, slugs: &[String]) -> Result<Status> {
     let is_brief = slugs.is_empty() || is_core_alone;
     let mut papers = project.outlines(&named)?;
     let core = project.core_slugs();
-    let races = project.races()?;
-    papers.retain(|(slug, _)| !named.is_empty() || !races.contains(slug));
+    let mut sentences = Vec::new();
+    if named.is_empty() {
+        let plugins = session.plugins.iter();
+        for (apart, sentence) in plugins.filter_map(|plugin| plugin.listed_apart(project)) {
+            papers.retain(|(slug, _)| !apart.contains(slug));
+            sentences.push(sentence);
+        }
+    }
 
     if session.json {
         let papers = papers.iter().map(|(slug, outline)| {
@@ -45,9 +51,8 @@ pub(crate) fn list(session: &Session, slugs: &[String]) -> Result<Status> {
         if !core.is_empty() {
             output::line(&format!("\n* Core paper; `{call} core` runs them all."))?;
         }
-        if named.is_empty() && !races.is_empty() {
-            let text = format!("Races: {}; `{call} race` describes them.", races.join(", "));
-            output::line(&output::wrapped(&text))?;
+        for sentence in sentences {
+            output::line(&output::wrapped(&sentence))?;
         }
     } else {
         for (slug, _) in papers {

@@ -14,7 +14,6 @@ pub(crate) mod list;
 pub(crate) mod new;
 pub(crate) mod open;
 pub(crate) mod plan;
-pub(crate) mod race;
 pub(crate) mod report;
 pub(crate) mod run;
 pub(crate) mod search;

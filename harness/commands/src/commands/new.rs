@@ -20,6 +20,7 @@ use self::workspace::{HarnessSource, compile_incrementally, create_workspace};
 use crate::args::NewArguments;
 use crate::exit::Status;
 use crate::session::Session;
+use crate::session::plugin::{NewStudy, PluginCommand};
 
 const LINTS: &str = "[lints]\nworkspace = true\n\n";
 
@@ -30,7 +31,8 @@ const PROGRAM_MAIN: &str = "reproduce/src/main.rs";
 /// Creates a paper in the current project, or in the workspace given by `--outside`.
 pub(crate) fn new(session: &Session, arguments: &NewArguments) -> Result<Status> {
     if let Some(race) = &arguments.race {
-        return crate::race::new::new(session, &arguments.slug, race);
+        let name = &arguments.slug;
+        return session.delegate(PluginCommand::NewEntry { name, race });
     }
 
     let slug = arguments.slug.as_str();
@@ -44,7 +46,13 @@ pub(crate) fn new(session: &Session, arguments: &NewArguments) -> Result<Status>
         return python::new(session, slug, arguments.title.as_deref(), &links);
     }
     if arguments.command.is_some() || arguments.results.is_some() {
-        return crate::study::new::new(session, arguments, &links);
+        return session.delegate(PluginCommand::NewStudy(NewStudy {
+            slug,
+            title: arguments.title.as_deref(),
+            links: &links,
+            command: arguments.command.as_deref(),
+            results: arguments.results.as_deref(),
+        }));
     }
     new_rust_paper(session, arguments, &manifest_text)
 }

@@ -13,7 +13,7 @@ use crate::progress::plan_text;
 use crate::session::Session;
 
 /// Prints the time estimate, and the cell counts per experiment or, for several papers, per paper.
-pub(crate) fn print_plan(session: &Session, plan: &RunPlan) -> Result<Status> {
+pub fn print_plan(session: &Session, plan: &RunPlan) -> Result<Status> {
     if session.json {
         let cells: Vec<_> = plan
             .cells

@@ -1,4 +1,4 @@
-//! Runs a batch of cells under the project's observer. What differs between kinds of cells comes from [`Hooks`].
+//! Runs a batch of cells under the project's observer. A paper's plug-in adds its [`Hooks`](crate::plugin::Hooks).
 
 use std::collections::BTreeMap;
 use std::num::NonZeroUsize;
@@ -8,29 +8,12 @@ use std::time::Duration;
 
 use anyhow::Result;
 use harness_core::timing::Timings;
-use harness_core::{Cell, Outcome, RunTable};
+use harness_core::{Cell, Outcome};
 use harness_scheduler::{Engine, Execution, Finished, Options, Progress};
 
 use crate::error::{Interrupted, usage_error};
 use crate::workspace::Project;
 use crate::workspace::observer::{Batch, Monitor, Purpose};
-
-/// The behaviour that a kind of cell adds to a batch.
-pub(crate) trait Hooks: Sync {
-    /// Calls `run`, which executes the batch.
-    fn around<T>(
-        &self,
-        batch: &Batch<'_, '_>,
-        progress: &dyn Progress,
-        run: impl FnOnce() -> T,
-    ) -> T;
-
-    /// Returns the error that stops the whole batch, if other cells would fail as this one did.
-    fn fatal_error(&self, cell: &Cell, message: &str) -> Option<String>;
-
-    /// Adjusts a paper's runs once all of them are known.
-    fn finish(&self, runs: &mut RunTable);
-}
 
 /// CPU time by paper and experiment. Durations are integers, so sums do not depend on the order.
 type Durations = BTreeMap<String, BTreeMap<String, Duration>>;
@@ -47,15 +30,15 @@ pub struct Executed {
 }
 
 /// Adds up durations and forwards every event to a monitor.
-struct Timer<'a, H> {
-    hooks: &'a H,
+struct Timer<'a> {
+    project: &'a Project,
     monitor: &'a dyn Monitor,
     durations: Mutex<Durations>,
     /// The first error that stops the batch.
     fatal_error: OnceLock<String>,
 }
 
-impl<H: Hooks> Progress for Timer<'_, H> {
+impl Progress for Timer<'_> {
     fn started(&self, cell: &Cell) {
         self.monitor.started(cell);
     }
@@ -68,7 +51,8 @@ impl<H: Hooks> Progress for Timer<'_, H> {
         }
 
         if let Outcome::Failed { message } = finished.outcome
-            && let Some(message) = self.hooks.fatal_error(cell, message)
+            && let Some(hooks) = self.project.hooks(&cell.paper)
+            && let Some(message) = hooks.fatal_error(cell, message)
         {
             self.fatal_error.get_or_init(|| message);
             self.monitor.stop_flag().store(true, Ordering::Relaxed);
@@ -91,12 +75,11 @@ pub(crate) fn execute(
     project: &Project,
     engine: &Engine,
     batch: &Batch<'_, '_>,
-    hooks: &impl Hooks,
 ) -> Result<Executed> {
     let Batch { jobs, purpose, .. } = *batch;
     let mut monitor = project.observer().monitor(batch);
     let timer = Timer {
-        hooks,
+        project,
         monitor: &*monitor,
         durations: Mutex::default(),
         fatal_error: OnceLock::new(),
@@ -108,7 +91,12 @@ pub(crate) fn execute(
         ..Options::new(monitor.stop_flag())
     };
 
-    let execution = hooks.around(batch, &timer, || engine.execute(batch.plan, &options));
+    let run = || engine.execute(batch.plan, &options);
+    let first = batch.plan.jobs().first();
+    let execution = match first.and_then(|job| project.hooks(&job.cell.paper)) {
+        Some(hooks) => hooks.around(project, batch, &timer, &run),
+        None => run(),
+    };
     let durations = timer.durations.into_inner();
 
     if let Some(message) = timer.fatal_error.into_inner() {
@@ -124,8 +112,10 @@ pub(crate) fn execute(
     monitor.end(remaining > 0);
 
     let mut execution = execution?;
-    for runs in execution.tables.values_mut() {
-        hooks.finish(runs);
+    for (slug, runs) in &mut execution.tables {
+        if let Some(hooks) = project.hooks(slug) {
+            hooks.finish(runs);
+        }
     }
 
     let failed = execution.summary.failed;

@@ -11,7 +11,6 @@ use harness_core::RunTable;
 use harness_scheduler::{Engine, Plan};
 
 pub use self::executor::Executed;
-use crate::optional::race::entries::EntryHooks;
 use crate::workspace::Project;
 use crate::workspace::gitignore::ignore_store;
 use crate::workspace::observer::{Batch, Purpose};
@@ -36,8 +35,7 @@ pub fn execute(
         store: &project.store(),
         notes,
     };
-    // Any plan may have the cells of a race, whether it is run, verified or read.
-    executor::execute(project, engine, &batch, &EntryHooks(project))
+    executor::execute(project, engine, &batch)
 }
 
 /// Reads the results of one paper's plan, whose cells are all cached or saved.

@@ -9,7 +9,6 @@ use harness_core::{Size, grid, manifest};
 use harness_report::{Context, Report};
 
 use crate::maintenance::{held_out, requirements};
-use crate::optional::judge;
 use crate::records::committed::{committed_claims, committed_folder};
 use crate::records::evidence::confirmation;
 use crate::records::evidence::stability::{self, TableState};
@@ -262,7 +261,7 @@ fn report_problems(project: &Project, paper: &LoadedPaper, size: Size) -> Result
     if !folder.is_dir() {
         return Ok(vec![format!("reports/{size}/{slug} is missing; {command}")]);
     }
-    let results = judge(
+    let results = project.judge(
         &paper.manifest,
         size,
         Report::read(&folder)?,

@@ -11,10 +11,8 @@ use harness_core::seeds::ROOT_SEED;
 use harness_core::{Cell, Size, user_file};
 use harness_report::is_same_file;
 use harness_scheduler::{Cleaned, Engine, Identity, Key, Store, Work, folder_size};
-use harness_study::{count_outputs, remove_outputs};
 
 use crate::error::{error_text, usage_error};
-use crate::optional::race::entries::journal;
 use crate::own_data;
 use crate::request::ParsedRequest;
 use crate::run::planning::planned;
@@ -60,7 +58,7 @@ impl Project {
             Store::clean(&directory)?
         };
         let bytes_before = folder_size(&directory);
-        let runs_before = count_outputs(&directory);
+        let runs_before = count_saved_runs(self, &directory);
 
         // A process may be working on a plan without Slurm.
         let mut shards = 0;
@@ -79,7 +77,7 @@ impl Project {
         Ok(Cleanup {
             store,
             shards,
-            script_runs: runs_before.saturating_sub(count_outputs(&directory)),
+            script_runs: runs_before.saturating_sub(count_saved_runs(self, &directory)),
             cache: cache_before.map(|(installed, before)| {
                 (installed.cache().to_owned(), before, installed.size())
             }),
@@ -103,16 +101,16 @@ impl Project {
         )?;
 
         let bytes_before = folder_size(&directory);
-        let runs_before = count_outputs(&directory);
+        let runs_before = count_saved_runs(self, &directory);
         if is_idle(&store, &directory) {
-            remove_saved_runs(&directory, is_named)?;
+            remove_saved_runs(self, &directory, &is_named)?;
         }
 
         store.bytes += bytes_before.saturating_sub(folder_size(&directory));
         Ok(Cleanup {
             store,
             shards: 0,
-            script_runs: runs_before.saturating_sub(count_outputs(&directory)),
+            script_runs: runs_before.saturating_sub(count_saved_runs(self, &directory)),
             cache: None,
         })
     }
@@ -131,11 +129,20 @@ fn is_idle(cleaned: &Cleaned, store: &Path) -> bool {
     cleaned.in_use == 0 && pending_plans(store).next().is_none()
 }
 
-/// Removes the runs of scripts and of race entries, from which the chosen papers' results would be read again.
-fn remove_saved_runs(store: &Path, is_chosen: impl Fn(&str) -> bool) -> Result<()> {
-    journal::remove(store, &is_chosen);
-    harness_scheduler::remove_ledgers(store, &is_chosen);
-    remove_outputs(store, is_chosen).context("cannot remove the output of scripts")
+fn count_saved_runs(project: &Project, store: &Path) -> usize {
+    let plugins = project.plugins().iter();
+    plugins.map(|plugin| plugin.count_saved_runs(store)).sum()
+}
+
+/// Removes the ledgers of workers and the runs that plug-ins have saved, for the chosen papers.
+fn remove_saved_runs(
+    project: &Project,
+    store: &Path,
+    is_chosen: &dyn Fn(&str) -> bool,
+) -> Result<()> {
+    harness_scheduler::remove_ledgers(store, is_chosen);
+    let mut plugins = project.plugins().iter();
+    plugins.try_for_each(|plugin| plugin.remove_saved_runs(store, is_chosen))
 }
 
 /// Removes what a store holds besides results: the records and data of variants, and the runs of scripts and entries.
@@ -150,7 +157,7 @@ fn remove_other_files(project: &Project, store: &Path, only_stale: bool) -> Resu
         }
     } else {
         remove_variant_records(store)?;
-        remove_saved_runs(store, |_| true)?;
+        remove_saved_runs(project, store, &|_| true)?;
     }
 
     remove_unused_data(store)?;
@@ -162,6 +169,9 @@ fn remove_other_files(project: &Project, store: &Path, only_stale: bool) -> Resu
 
 /// Removes the results and snapshots that no paper or recorded variant needs.
 fn clean_stale(project: &Project, store: &Path) -> Result<Cleaned> {
+    // Without its plug-in, all results of a paper would look stale.
+    project.require_plugins()?;
+
     // Cleaning must not copy shipped results into the store.
     let engine = project
         .engine(store, project.datasets())?

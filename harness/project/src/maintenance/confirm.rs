@@ -12,7 +12,6 @@ use harness_scheduler::Work;
 use super::stability::execution::run_cells;
 use super::stability::{FragileClaim, StabilityRequest, missing_result};
 use crate::error::usage_error;
-use crate::optional::{findings, measure_claims};
 use crate::publish::render::render_again;
 use crate::records::committed::verdict_data;
 use crate::records::digest::cells;
@@ -93,9 +92,9 @@ fn confirm(
     if let Some(problem) = runs.runs().iter().find_map(missing_result) {
         bail!("{slug} is not confirmed, because {problem}");
     }
-    let mut measured = measure_claims(&paper.paper, &manifest, SIZE, &runs);
-    let first_findings = findings(&manifest, SIZE, &committed);
-    let second_findings = findings(&manifest, SIZE, &measured);
+    let mut measured = project.measure_claims(&paper.paper, &manifest, SIZE, &runs);
+    let first_findings = project.findings(&manifest, SIZE, &committed);
+    let second_findings = project.findings(&manifest, SIZE, &measured);
     let failed = second_findings
         .iter()
         .filter(|it| it.verdict == Verdict::NotReproduced);

@@ -14,7 +14,6 @@ use harness_scheduler::{Engine, Estimate, Execution, Work};
 use crate::error::usage_error;
 use crate::execution::estimates::estimate;
 use crate::execution::{execute, missing_data, threads};
-use crate::optional::measure_claims;
 use crate::publish::render::render_again;
 use crate::publish::stability::pages;
 use crate::records::committed::{committed_folder, judged_seeds, measurements, stability_table};
@@ -130,7 +129,7 @@ fn stability(project: &Project, request: &StabilityRequest) -> Result<Vec<Fragil
             let runs = execution.tables.remove(loaded.slug()).unwrap_or_default();
             require_complete(project, loaded.slug(), size, &runs)?;
 
-            let mut report = measure_claims(&loaded.paper, manifest, size, &runs);
+            let mut report = project.measure_claims(&loaded.paper, manifest, size, &runs);
             redact(
                 project,
                 &loaded.manifest,

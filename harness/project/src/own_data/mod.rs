@@ -59,7 +59,7 @@ pub fn datasets(project: &Project, store: &Path, arguments: &ParsedRequest) -> R
 }
 
 /// Like [`datasets`], but passes the summary of each file to `report`.
-pub(crate) fn converted(
+pub fn converted(
     project: &Project,
     store: &Path,
     arguments: &ParsedRequest,

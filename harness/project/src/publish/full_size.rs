@@ -12,7 +12,6 @@ use harness_report::{Context, Provenance, Report};
 use harness_scheduler::Datasets;
 
 use crate::execution::threads;
-use crate::optional::judge;
 use crate::records::committed::{committed_claims, committed_folder};
 use crate::records::evidence::held_out;
 use crate::workspace::layout::COMMITTED;
@@ -47,7 +46,7 @@ pub(crate) fn quote_full_size(
         // A variant lacks the confirmation, which belongs to the full-size results.
         && let Ok(own) = project.load_one(slug)
     {
-        let full = judge(
+        let full = project.judge(
             &own.manifest,
             Size::Paper,
             report,

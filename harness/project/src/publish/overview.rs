@@ -14,7 +14,6 @@ use harness_report::{
 };
 use harness_scheduler::par_map;
 
-use crate::optional::judge;
 use crate::records::committed::{committed_folder, context_of, other_seeds, write_or_check};
 use crate::workspace::layout::COMMITTED;
 use crate::workspace::{LoadedPaper, Project};
@@ -260,7 +259,7 @@ pub(crate) fn entry<'a>(
             };
             let rows = &report.measurements;
             let context = context_of(project, &paper.manifest, &paper.evidence, size, rows)?;
-            results.insert(size, judge(&paper.manifest, size, report, &context));
+            results.insert(size, project.judge(&paper.manifest, size, report, &context));
         }
     }
     Ok(IndexEntry {

@@ -8,7 +8,6 @@ use harness_report::{Files, Report, Results};
 use harness_scheduler::par_map;
 
 use crate::error::usage_error;
-use crate::optional::report_kind;
 use crate::publish::digests::{self, alterations, stored_files, with_digests};
 use crate::publish::full_size::with_full_size;
 use crate::publish::overview::overview;
@@ -136,7 +135,11 @@ pub(crate) fn committed_files(
     let origin = committed_origin(project, folder, slug, results.size);
     let seeds = other_seeds(project, results)?;
     results.source_files = project.source_files(results.manifest);
-    let rendered = results.render(report_kind(results.manifest), &origin, seeds.as_deref())?;
+    let rendered = results.render(
+        project.report_kind(results.manifest),
+        &origin,
+        seeds.as_deref(),
+    )?;
     with_digests(&results.report, rendered)
 }
 

@@ -12,14 +12,13 @@ use harness_core::{Cell, Size, grid};
 use harness_report::{Context, JudgedSeeds, Origin, Report, Results, Stability, write_atomically};
 use harness_scheduler::Work;
 
-use crate::optional::{judge, report_kind};
 use crate::records::digest::is_current;
 use crate::records::untracked::has_untracked_pages;
 use crate::workspace::layout::COMMITTED;
 use crate::workspace::{LoadedPaper, Project};
 
 /// Returns the folder of a paper's committed report. In an installed program, the user's own run takes precedence.
-pub(crate) fn committed_folder(project: &Project, size: Size, slug: &str) -> PathBuf {
+pub fn committed_folder(project: &Project, size: Size, slug: &str) -> PathBuf {
     let own = project.own_reports(size).join(slug);
     if own.is_dir() {
         return own;
@@ -99,7 +98,8 @@ pub(crate) fn judged_seeds(
         return Ok(judged.clone());
     }
     let table = Stability::read(&stability_table(project, size, &key.0))?;
-    let judged = table.map(|table| Arc::new(table.judge(manifest, report_kind(manifest), size)));
+    let judged =
+        table.map(|table| Arc::new(table.judge(manifest, project.report_kind(manifest), size)));
     cache().insert(key, judged.clone());
     Ok(judged)
 }
@@ -124,7 +124,7 @@ pub(crate) fn measurements(project: &Project, size: Size, slug: &str) -> Result<
 pub(crate) fn verdict_data(project: &Project, manifest: &Manifest, size: Size) -> Result<Report> {
     let folder = committed_folder(project, size, &manifest.paper.slug);
     Ok(if folder.is_dir() {
-        Report::read_for_verdicts(&folder, report_kind(manifest))?
+        Report::read_for_verdicts(&folder, project.report_kind(manifest))?
     } else {
         Report::default()
     })
@@ -175,7 +175,7 @@ pub(crate) fn committed_results<'a>(
         size,
         &report.measurements,
     )?;
-    Ok(judge(&paper.manifest, size, report, &context))
+    Ok(project.judge(&paper.manifest, size, report, &context))
 }
 
 /// Evaluates the measurements of a committed report, without reading its figures and other tables.
@@ -186,8 +186,8 @@ pub(crate) fn committed_claims<'a>(
     context: &Context,
 ) -> Result<Results<'a>> {
     let folder = committed_folder(project, size, paper.slug());
-    let report = Report::read_for_verdicts(&folder, report_kind(&paper.manifest))?;
-    Ok(judge(&paper.manifest, size, report, context))
+    let report = Report::read_for_verdicts(&folder, project.report_kind(&paper.manifest))?;
+    Ok(project.judge(&paper.manifest, size, report, context))
 }
 
 /// Returns the command, seed and links that the report of a paper's own cells shows.

@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 
 use harness_core::Paper;
 use harness_core::manifest::{Manifest, Worker, split_files};
-use harness_study::is_code;
+use harness_scheduler::source::is_code;
 
 use super::file_state::{digest, is_edited_since};
 use crate::records::file_state::{FOLDER_DIGEST, FileDigests, RECORD_FILE, UNAVAILABLE_DIGEST};

@@ -148,7 +148,7 @@ fn changed<'a>(
 }
 
 /// Pairs the path of a regular file with the digest of its contents.
-pub(crate) fn with_digest(path: String) -> Option<(String, String)> {
+pub fn with_digest(path: String) -> Option<(String, String)> {
     // Reading a pipe again could block.
     let bytes = Path::new(&path)
         .is_file()

@@ -22,7 +22,7 @@ pub(crate) enum VariantChange {
     TuneOn(String),
     With(PathBuf),
     Generated(GeneratedManifest),
-    /// A race's entries, as JSON.
+    /// The record of a plug-in's entries, as JSON.
     Entries(String),
     Name(String),
     UntilDecided,
@@ -52,10 +52,7 @@ impl VariantChange {
         all.extend(request.tune_on.map(Self::TuneOn));
         all.extend(request.with.map(|with| Self::With(with.path)));
         all.extend(request.generated.map(Self::Generated));
-        let entries = request
-            .entries
-            .and_then(|it| serde_json::to_string(&it).ok());
-        all.extend(entries.map(Self::Entries));
+        all.extend(request.entries.map(|it| Self::Entries(it.record)));
         all.extend(request.name.map(Self::Name));
         all.extend(request.until_decided.then_some(Self::UntilDecided));
         all.extend(request.time.map(Self::Time));

@@ -14,13 +14,13 @@ use std::path::PathBuf;
 
 use anyhow::Result;
 use harness_core::Size;
-use harness_race::entries::Entrants;
 
 pub(crate) use self::change::VariantChange;
 use self::extension::Extension;
 pub use self::parsed::ParsedRequest;
 pub(crate) use self::parsed::RunKind;
 use crate::error::usage_error;
+use crate::workspace::plugin::Entries;
 
 /// The cells to run and where to report them. Each field is the `run` option of the same name.
 ///
@@ -60,8 +60,8 @@ pub struct RunRequest {
     pub with: Option<Extension>,
     /// A manifest that replaces the one on disk. Requires exactly one paper.
     pub generated: Option<GeneratedManifest>,
-    /// A user's methods and problem, which [`Project::prepare_race`](crate::Project::prepare_race) sets.
-    pub entries: Option<Entrants>,
+    /// A user's programs that the paper's plug-in has prepared, such as the methods in a race.
+    pub entries: Option<Entries>,
     /// Doubles the replicates of inconclusive claims until they are decided or no look is left.
     pub until_decided: bool,
     /// Measures the running time of the work that the cells mark.
@@ -191,7 +191,7 @@ impl RunRequest {
     }
 
     /// Returns the options that make this a variant, in a fixed order.
-    pub(crate) fn flags(&self) -> Vec<String> {
+    pub fn flags(&self) -> Vec<String> {
         let changes = VariantChange::all(self);
         changes.iter().flat_map(VariantChange::words).collect()
     }
@@ -270,7 +270,7 @@ impl RunRequest {
             "--generated-by" => self.generated.as_mut().ok_or("no manifest")?.command = value,
             "--entries" => {
                 self.entries =
-                    Some(serde_json::from_str(&value).map_err(|error| error.to_string())?);
+                    Some(Entries::from_record(value).map_err(|error| error.to_string())?);
             }
             "--name" => self.name = Some(variant_name(&value)?),
             "--out" => self.out = Some(value.into()),

@@ -10,7 +10,6 @@ use harness_scheduler::Work;
 
 use super::destination::Destination;
 use super::edited;
-use crate::optional::study::script::tracked_inputs;
 use crate::own_data;
 use crate::records::inputs::{Inputs, options, with_digest};
 use crate::request::{ParsedRequest, VariantChange};
@@ -18,6 +17,7 @@ use crate::selection::Selected;
 use crate::staleness::recording::record_run;
 use crate::variant;
 use crate::workspace::layout::COMMITTED;
+use crate::workspace::traced::tracked_inputs;
 use crate::workspace::{Project, edits, typed_paths};
 
 /// Returns a paper's work, with only the cells that have inputs of their own.
@@ -121,19 +121,11 @@ fn collect(project: &Project, request: &ParsedRequest, work: &Work<'_>) -> Resul
         }
     }
 
-    if let Some(entries) = request.entries.clone() {
-        for entrant in entries.all() {
-            inputs.options.insert(entrant.name.clone());
-            inputs
-                .tracked
-                .insert(entrant.name.clone(), entrant.id.clone());
-        }
-        inputs.files.extend(entries.files);
-        if let Some(names) = entries.baselines {
-            inputs
-                .options
-                .insert(format!("--baselines {}", names.join(",")));
-        }
+    if let Some(entries) = &request.entries {
+        let added = project.entry_support(work.manifest)?.inputs(entries)?;
+        inputs.options.extend(added.options);
+        inputs.tracked.extend(added.fingerprints);
+        inputs.files.extend(added.files);
     }
 
     let files = std::mem::take(&mut inputs.files).into_iter();

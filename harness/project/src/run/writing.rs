@@ -14,8 +14,6 @@ use harness_scheduler::{Execution, join};
 
 use super::destination::{Destination, Role};
 use super::outcome::Reference;
-use crate::optional::study::script::write_runs;
-use crate::optional::{judge, report_kind};
 use crate::publish::digests::{self, with_digests};
 use crate::publish::full_size::with_full_size;
 use crate::records::committed::{committed_origin, context_of, methodology_link};
@@ -108,7 +106,7 @@ impl ReportWriter<'_> {
         };
         let mut results = Results::measure(
             manifest,
-            report_kind(manifest),
+            self.destination.project.report_kind(manifest),
             paper.checks,
             destination.request.size,
             runs,
@@ -120,7 +118,10 @@ impl ReportWriter<'_> {
             destination.project.notice(&format!(
                 "the report's notes and errors omit these private paths: {names}"
             ));
-            results = judge(manifest, results.size, results.report, &context);
+            results =
+                self.destination
+                    .project
+                    .judge(manifest, results.size, results.report, &context);
         }
         destination.keep_named(paper.slug, &results)?;
 
@@ -141,14 +142,21 @@ impl ReportWriter<'_> {
         }
 
         let context = self.context(&results.report)?;
-        let mut results = judge(manifest, results.size, results.report, &context);
+        let mut results =
+            self.destination
+                .project
+                .judge(manifest, results.size, results.report, &context);
         results.source_files = destination.project.source_files(manifest);
 
         let (answer, reference) = if let Some(variant) = destination.variants.get(paper.slug) {
             self.write_variant(variant, &mut results)?
         } else {
             let seeds = context.other_seeds.as_deref();
-            let rendered = results.render(report_kind(manifest), &self.origin(), seeds)?;
+            let rendered = results.render(
+                self.destination.project.report_kind(manifest),
+                &self.origin(),
+                seeds,
+            )?;
             let files = with_digests(&results.report, rendered)?;
             digests::write(&results.report, &files, folder)?;
             (Vec::new(), None)
@@ -163,7 +171,11 @@ impl ReportWriter<'_> {
         }
 
         // By now the texts are redacted, and a variant's report has its sweeps.
-        let tables = results.write_frames(report_kind(manifest), runs, &self.tables_folder());
+        let tables = results.write_frames(
+            self.destination.project.report_kind(manifest),
+            runs,
+            &self.tables_folder(),
+        );
         Ok(WrittenReport {
             folder: folder.to_owned(),
             role,
@@ -241,7 +253,7 @@ impl ReportWriter<'_> {
         let committed = Report::read(&project.reports(size).join(slug))
             .ok()
             .map(|report| {
-                judge(
+                self.destination.project.judge(
                     &original.manifest,
                     size,
                     report,
@@ -261,7 +273,7 @@ impl ReportWriter<'_> {
             variant.holds = Some((results.answer(), committed_answer));
         }
         let answer = variant.write(
-            report_kind(results.manifest),
+            self.destination.project.report_kind(results.manifest),
             (results, self.runs),
             committed.as_ref(),
             &self.origin(),
@@ -275,13 +287,13 @@ impl ReportWriter<'_> {
         let folder = self.tables_folder();
         let size = self.destination.request.size;
         write_runs_parquet(&folder, self.runs, &self.selected.manifest, size)?;
-        write_runs(
-            self.destination.project,
-            self.selected,
-            self.root_seed,
-            self.runs,
-            &folder,
-        )
+
+        let project = self.destination.project;
+        let Some(plugin) = project.plugin(&self.selected.manifest) else {
+            return Ok(());
+        };
+        let work = self.selected.work(self.root_seed);
+        plugin.write_tables(project, &work, self.runs, &folder)
     }
 
     /// Returns the folder of the Parquet tables. It lies in the cache, because ignored files beside the pages would

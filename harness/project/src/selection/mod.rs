@@ -17,7 +17,6 @@ use harness_core::{Cell, Paper, RunTable, Size, claims, grid};
 use harness_scheduler::{Work, par_map};
 
 use crate::error::usage_error;
-use crate::optional::{findings, measure_claims};
 use crate::own_data::{self, DataArgument};
 use crate::request::{ParsedRequest, RunKind};
 use crate::selection::claim::RequestedClaim;
@@ -68,10 +67,15 @@ impl Selected {
 
     /// Evaluates the claims and, if one is inconclusive and has a look left, doubles the replicates that it
     /// reads. Returns whether it did. In either case, [`Self::cells`] is filled again.
-    pub(crate) fn next_look(&mut self, request: &ParsedRequest, runs: &RunTable) -> bool {
+    pub(crate) fn next_look(
+        &mut self,
+        project: &Project,
+        request: &ParsedRequest,
+        runs: &RunTable,
+    ) -> bool {
         let manifest = &self.manifest;
-        let report = measure_claims(&self.paper, manifest, request.size, runs);
-        let findings = findings(manifest, request.size, &report);
+        let report = project.measure_claims(&self.paper, manifest, request.size, runs);
+        let findings = project.findings(manifest, request.size, &report);
         let has_next = claims::next_look(&mut self.manifest, &findings);
         self.cells = cells(&self.manifest, request);
         has_next
@@ -130,11 +134,10 @@ pub(crate) fn select_among(
     mut papers: Vec<LoadedPaper>,
 ) -> Result<Selection> {
     if let Some(entries) = &request.entries {
-        for race in &mut papers {
-            let manifest = Arc::make_mut(&mut race.manifest);
-            entries
-                .enter(manifest, request.size, &request.data)
-                .or_else(usage_error)?;
+        for paper in &mut papers {
+            let manifest = Arc::make_mut(&mut paper.manifest);
+            let support = project.entry_support(manifest)?;
+            support.enter(entries, manifest, request.size, &request.data)?;
         }
     }
 

@@ -16,9 +16,9 @@ use crate::text::count;
 use crate::workspace::Project;
 
 /// The cached results of some cells.
-pub(crate) struct Cached<'a> {
+pub struct Cached<'a> {
     /// The plan, whose hits are current.
-    pub(crate) plan: Plan<'a>,
+    pub plan: Plan<'a>,
     /// The number of hits with native arithmetic from each other processor.
     other_processors: BTreeMap<String, usize>,
     /// The reasons why saved runs are outdated.
@@ -105,7 +105,7 @@ pub(crate) fn stored_in(
 
 /// Looks up cached results. If all others are a script's valid runs, as after an edit is undone, their output is read
 /// into the cache first. The script does not start.
-pub(crate) fn with_saved_runs<'a>(
+pub fn with_saved_runs<'a>(
     project: &Project,
     engine: &mut Engine,
     work: &Work<'a>,

@@ -9,8 +9,8 @@ use harness_core::claims::Finding;
 use harness_core::manifest::Study;
 use harness_core::{Cell, Run, RunTable, Size};
 use harness_report::{CellRow, Context, Provenance, Report, code, read_runs};
+use harness_scheduler::source::is_code;
 use harness_scheduler::{Component, Engine, Plan, Reason, Work};
-use harness_study::is_code;
 
 use super::change::Unknown::{AbsentFile, Folder, PrivateFiles};
 use super::change::{Change, is_stale};
@@ -19,10 +19,6 @@ use super::definition::Definition;
 use super::local::LocalRecord;
 use super::record::{Record, RecordFile};
 use crate::execution::read;
-use crate::optional::study::script::{
-    changed_packages, has_only_other_variables, is_variable, short_fingerprint, tracked_inputs,
-};
-use crate::optional::{findings, measure};
 use crate::records::committed::{committed_folder, reported_work};
 use crate::records::file_state::FileDigests;
 use crate::records::files::ProgramFiles;
@@ -33,6 +29,9 @@ use crate::records::same_results::{
 };
 use crate::staleness::cache::with_saved_runs;
 use crate::staleness::smoke::has_result;
+use crate::workspace::traced::{
+    changed_packages, has_only_other_variables, is_variable, short_fingerprint, tracked_inputs,
+};
 use crate::workspace::{LoadedPaper, Project};
 
 /// Adds what the runs show to the `changes` of a paper's own report, and removes the doubts that they settle.
@@ -162,7 +161,9 @@ impl OwnReport<'_> {
         keep_shared_x_bands(&mut fresh, self.report);
         let change = other_numbers(&fresh, self.report)?;
         let estimates = |report: &Report| -> Vec<String> {
-            let findings = findings(&self.paper.manifest, self.size, report);
+            let findings = self
+                .project
+                .findings(&self.paper.manifest, self.size, report);
             // As text, NaN equals itself.
             let text = |it: &Finding| format!("{:?} {:?}", it.verdict, it.parts);
             findings.iter().map(text).collect()
@@ -185,7 +186,9 @@ impl OwnReport<'_> {
 
     fn measure(self, runs: &RunTable) -> Report {
         let (paper, manifest) = (&self.paper.paper, &self.paper.manifest);
-        measure(paper, manifest, self.size, runs, &Context::default()).report
+        self.project
+            .measure(paper, manifest, self.size, runs, &Context::default())
+            .report
     }
 }
 

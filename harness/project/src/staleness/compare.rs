@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use harness_report::code;
-use harness_study::is_code;
+use harness_scheduler::source::is_code;
 
 use super::change::{Change, Unknown};
 use super::definition::Definition;

@@ -54,6 +54,12 @@ pub(crate) enum Stamp {
     Required,
 }
 
+/// Returns whether a paper's own report is stale.
+pub fn is_report_stale(project: &Project, paper: &LoadedPaper, size: Size) -> Result<bool> {
+    let changes = report_changes(project, paper, size, Stamp::Optional)?;
+    Ok(is_stale(&changes))
+}
+
 /// Returns what has changed since a paper's own report was written; empty if there is no such report.
 pub(crate) fn report_changes(
     project: &Project,

@@ -16,7 +16,7 @@ fn is_recorded(paper: &LoadedPaper, size: Size) -> bool {
 }
 
 /// Reads a race's recorded results, whatever sources they hold for.
-pub(crate) fn read(project: &Project, slug: &str, size: Size) -> Option<Recorded> {
+pub fn read(project: &Project, slug: &str, size: Size) -> Option<Recorded> {
     Recorded::read(&recorded_file(project.root(), slug, size))
 }
 

@@ -7,18 +7,18 @@ use anyhow::Result;
 use harness_core::{RunTable, Size};
 use harness_report::{Files, Report};
 use harness_scheduler::Work;
-use harness_study::is_code;
+use harness_scheduler::source::is_code;
 
 use super::definition::{Definition, command_digest};
 use super::local::LocalRecord;
 use super::record::RecordFile;
 use super::{current, memo};
-use crate::optional::study::script::{is_variable, traced_inputs};
 use crate::records::committed::committed_folder;
 use crate::records::files::ProgramFiles;
 use crate::records::manifest_copy;
 use crate::records::privacy::is_committable;
 use crate::staleness::smoke::SmokeDigests;
+use crate::workspace::traced::{is_variable, traced_inputs};
 use crate::workspace::{LoadedPaper, Project};
 
 /// Writes `inputs.json` for the report that was just measured on the runs of `work`.

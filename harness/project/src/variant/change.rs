@@ -9,11 +9,11 @@ use harness_core::{Paper, Size};
 use super::cases;
 use super::unknown::{only_at_larger_size, unknown_axis};
 use crate::error::{unknown, usage_error};
-use crate::optional::study::spelling;
 use crate::own_data::{DataArgument, reads};
 use crate::request::ParsedRequest;
 use crate::request::axis_options::{AddedCase, AxisSet};
 use crate::text::{separate_sets, split_experiment};
+use crate::variant::spelling;
 use crate::workspace::{LoadedPaper, Project};
 
 /// One requested change.

@@ -12,6 +12,7 @@ mod description;
 mod editor;
 pub(crate) mod figures;
 mod record;
+mod spelling;
 mod sweep;
 pub(crate) mod time;
 mod tuning;
@@ -22,9 +23,8 @@ pub(crate) use self::record::files;
 pub(crate) use change::ManifestChange;
 pub(crate) use description::mark_as_variant;
 pub(crate) use editor::{apply_changes, check_experiment};
-pub use record::record;
 pub(crate) use record::{
     PREFIX, SEPARATOR, VariantRecord, command, folders, published_command, recorded, reports,
-    tables_folder,
 };
+pub use record::{record, tables_folder};
 pub(crate) use sweep::{printed_sweeps, sweep};

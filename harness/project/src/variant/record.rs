@@ -67,7 +67,7 @@ pub(crate) fn folders(root: &Path, name: &str) -> Vec<PathBuf> {
 pub(crate) const SEPARATOR: char = '@';
 
 /// Returns the folder in the store for the Parquet tables of a run's papers.
-pub(crate) fn tables_folder(project: &Project, request: &ParsedRequest) -> PathBuf {
+pub fn tables_folder(project: &Project, request: &ParsedRequest) -> PathBuf {
     let tables = project.store().join("tables").join(request.size.name());
     match folder_name(request) {
         None => tables,

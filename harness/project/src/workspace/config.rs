@@ -8,6 +8,7 @@ use harness_core::Paper;
 use harness_scheduler::BuildFacts;
 
 use crate::workspace::observer::{Observer, Silent};
+use crate::workspace::plugin::Plugin;
 
 /// The files of a repository, embedded in the program that was built from it.
 #[derive(Clone, Copy, Debug)]
@@ -29,6 +30,8 @@ pub struct Config {
     /// Digests of their sources, from `harness_build::state_facts`. With
     /// [`BuildFacts::UNSTATED`], results are not cached between operations.
     pub facts: BuildFacts,
+    /// The features beyond papers; none by default. `harness_cli::plugins()` returns those of studies and races.
+    pub plugins: Vec<&'static dyn Plugin>,
     /// The files to work on if [`Project::discover`](crate::Project::discover) finds no project.
     pub release: Option<Release>,
     /// The folder of the result cache; `runs/` in the project by default.
@@ -43,6 +46,7 @@ impl Config {
         Self {
             papers: papers.to_vec(),
             facts,
+            plugins: Vec::new(),
             release: None,
             store: None,
             observer: Arc::new(Silent::default()),
@@ -55,6 +59,7 @@ impl fmt::Debug for Config {
         let slugs: Vec<&str> = self.papers.iter().map(|paper| paper.slug).collect();
         f.debug_struct("Config")
             .field("papers", &slugs)
+            .field("plugins", &self.plugins)
             .field("store", &self.store)
             .finish_non_exhaustive()
     }

@@ -66,6 +66,11 @@ unknown.slug
         format!("{toolchain}, revision {}, {}", &sources[..12], processor())
     }
 
+    /// Returns whether the build states the digests of a paper's sources, without which nothing is cached.
+    pub fn has_source_digests(&self, slug: &str) -> bool {
+        self.config.facts.of_paper(slug).is_some()
+    }
+
     /// Returns a digest of all sources that a paper's results depend on.
     pub fn source_digest(&self, slug: &str) -> String {
         let facts = match self.papers.program(slug) {

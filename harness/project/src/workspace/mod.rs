@@ -2,10 +2,12 @@
 
 pub(crate) mod config;
 mod datasets;
+mod dispatch;
 pub(crate) mod edits;
 mod engine;
 pub(crate) mod git;
 pub(crate) mod gitignore;
+mod judging;
 pub mod layout;
 pub(crate) mod manifest_text;
 mod memo;
@@ -13,11 +15,13 @@ pub(crate) mod observer;
 pub mod outline;
 mod papers;
 mod paths;
+pub(crate) mod plugin;
 pub(crate) mod processor;
 pub(crate) mod provenance;
 pub(crate) mod release;
 pub(crate) mod scratch;
 mod source_files;
+pub(crate) mod traced;
 pub(crate) mod typed_paths;
 mod unpack;
 pub(crate) mod versions;
@@ -93,7 +97,8 @@ impl LoadedPaper {
         }
     }
 
-    pub(crate) const fn slug(&self) -> &'static str {
+    /// Returns the paper's slug.
+    pub const fn slug(&self) -> &'static str {
         self.paper.slug
     }
 
@@ -144,7 +149,7 @@ impl Project {
     }
 
     fn new(root: &Path, config: Config, installed: Option<Installation>) -> Result<Self> {
-        let papers = Papers::scan(root, &config.papers)?;
+        let papers = Papers::scan(root, &config)?;
         Ok(Self {
             root: root.to_owned(),
             datasets: datasets::folder(root, &papers, &config)?,
@@ -252,7 +257,8 @@ impl Project {
         self.observer().notice(message);
     }
 
-    pub(crate) fn warn(&self, message: &str) {
+    /// Sends the observer a message that is shown even in quiet mode.
+    pub fn warn(&self, message: &str) {
         self.observer().warning(message);
     }
 }

@@ -6,13 +6,15 @@ use std::path::{Path, PathBuf};
 use std::sync::{Arc, OnceLock};
 
 use anyhow::Result;
-use harness_core::manifest::{Worker, declares_race, extends, join_files, study, worker};
+use harness_core::manifest::{Worker, extends, join_files, worker};
 use harness_core::{Paper, user_file};
 use harness_scheduler::source::Sources;
 use harness_scheduler::{Program, Store};
 
 use crate::error::usage_error;
+use crate::workspace::config::Config;
 use crate::workspace::layout::{COLLECTIONS, COMMITTED};
+use crate::workspace::plugin::{self, Plugin, declared_table};
 
 /// The papers of a project.
 #[derive(Debug)]
@@ -26,13 +28,15 @@ pub(crate) struct Papers {
     pub(crate) uncompiled: Vec<PathBuf>,
     folders: BTreeMap<&'static str, PathBuf>,
     workers: Vec<(&'static str, Worker)>,
+    plugins: Vec<&'static dyn Plugin>,
     /// Created on first use, because that reads their sources and starts processes.
     programs: OnceLock<Vec<Arc<Program>>>,
 }
 
 impl Papers {
     /// Scans a project. Fails if two folders hold papers with the same slug.
-    pub(crate) fn scan(root: &Path, compiled: &[&Paper]) -> Result<Self> {
+    pub(crate) fn scan(root: &Path, config: &Config) -> Result<Self> {
+        let compiled = &config.papers;
         let mut papers = Self {
             root: root.to_owned(),
             all: Vec::new(),
@@ -40,6 +44,7 @@ impl Papers {
             uncompiled: Vec::new(),
             folders: BTreeMap::new(),
             workers: Vec::new(),
+            plugins: config.plugins.clone(),
             programs: OnceLock::new(),
         };
         for folder in folders(root) {
@@ -88,10 +93,10 @@ impl Papers {
     fn add_compiled(&mut self, compiled: &[&Paper]) {
         for paper in compiled {
             let is_replaced = self.workers.iter().any(|(slug, _)| *slug == paper.slug);
-            // Projects from before there were races have no folders for them.
-            let is_absent_race =
-                !self.folders.contains_key(paper.slug) && declares_race(paper.manifest);
-            if !is_replaced && !is_absent_race {
+            // Projects from before a plug-in existed have no folders for its papers.
+            let is_absent =
+                !self.folders.contains_key(paper.slug) && declared_table(paper.manifest).is_some();
+            if !is_replaced && !is_absent {
                 self.all.push(**paper);
             }
         }
@@ -126,7 +131,7 @@ impl Papers {
         found.unwrap_or_else(|| self.root.join("papers").join(slug))
     }
 
-    /// Returns the external workers, and the scripts and tables of studies.
+    /// Returns the external workers, and the sources with which plug-ins replace them.
     pub(crate) fn programs(&self) -> &[Arc<Program>] {
         self.programs.get_or_init(|| {
             let program = |(slug, worker): &(&'static str, Worker)| {
@@ -134,11 +139,12 @@ impl Papers {
                 let filter = move |path: &Path| is_output(&root, path);
                 let folder = self.folder(slug);
                 let paper = self.all.iter().find(|paper| paper.slug == *slug);
-                Arc::new(match paper.and_then(|paper| study(paper.manifest)) {
-                    Some(study) => {
-                        let source = harness_study::open(slug, &folder, worker, study, &filter);
-                        Program::with_source(slug, folder, worker.clone(), source)
-                    }
+                let source = paper.and_then(|paper| {
+                    let plugin = plugin::find(&self.plugins, declared_table(paper.manifest)?)?;
+                    plugin.open_source(paper, &folder, worker, &filter)
+                });
+                Arc::new(match source {
+                    Some(source) => Program::with_source(slug, folder, worker.clone(), source),
                     None => Program::new(slug, folder, worker.clone(), filter),
                 })
             };

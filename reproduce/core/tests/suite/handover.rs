@@ -1,9 +1,11 @@
 //! Tests that this program answers only where the whole one would give the same answer.
 
+use std::process::Command;
+
 use harness_project::{BuildFacts, Config, Project};
 
 use crate::PAPERS;
-use crate::workspace::Workspace;
+use crate::workspace::{Workspace, repository};
 
 /// Returns what the program prints if the launcher started it. The stand-in for the launcher prints its arguments.
 fn launched(workspace: &Workspace, line: &str) -> String {
@@ -40,6 +42,8 @@ fn commands_that_need_other_papers_go_to_the_whole_program() {
         "clean --stale",
         "race",
         "new my-paper",
+        "new lion --race optimisers",
+        "new study --results runs.csv",
     ] {
         let expected = format!("launch --all-papers {line}\n");
         assert_eq!(launched(&workspace, line), expected);
@@ -49,6 +53,63 @@ fn commands_that_need_other_papers_go_to_the_whole_program() {
         errors.contains("`cargo reproduce report swalp`"),
         "{errors}"
     );
+}
+
+#[test]
+fn this_program_links_no_crate_of_studies_or_races() {
+    let tree = "tree --offline --locked -p reproduce-core -e normal --prefix none";
+    let mut cargo = Command::new(env!("CARGO"));
+    cargo.args(tree.split(' ')).current_dir(repository());
+    let output = cargo.output().expect("Cargo starts");
+
+    let text = String::from_utf8_lossy(&output.stdout);
+    let mut names: Vec<&str> = text.lines().filter_map(|it| it.split(' ').next()).collect();
+    assert!(names.contains(&"harness-project"), "{output:?}");
+    names.retain(|name| {
+        name.split('-')
+            .any(|word| ["race", "study"].contains(&word))
+    });
+    assert_eq!(names, [""; 0]);
+}
+
+#[test]
+fn studies_and_their_saved_runs_go_to_the_whole_program() {
+    let study = "schema = 2\npaper.title = \"Mine\"\n[study]\nresults = \"runs.csv\"\n";
+    for (file, line) in [
+        ("mine/paper.toml", "--root mine"),
+        ("papers/mine/paper.toml", "mine"),
+        ("runs/script-runs/mine/log.txt", "clean"),
+        ("runs/trials/mine/inputs.ledger", "clean"),
+    ] {
+        let workspace = Workspace::new();
+        workspace.write(file, study);
+        let expected = format!("launch --all-papers {line}\n");
+        assert_eq!(launched(&workspace, line), expected);
+    }
+}
+
+#[test]
+fn a_comparison_needs_the_whole_program_if_it_has_scores_to_show() {
+    let workspace = Workspace::new();
+    let read = |name: &str| std::fs::read_to_string(repository().join(name)).expect("a file");
+    let manifest = "races/optimisers/paper.toml";
+    workspace.write(manifest, &read(manifest));
+    for side in ["was", "is"] {
+        for file in ["claims.csv", "claims.json", "cells.csv"] {
+            let text = read(&format!("reports/quick/optimisers/{file}"));
+            workspace.write(&format!("{side}/{file}"), &text);
+        }
+    }
+    let is_handed_over = |line| launched(&workspace, line).starts_with("launch");
+
+    let printed = launched(&workspace, "compare was is");
+    assert!(printed.contains("reports compared: 1"), "{printed}");
+    assert!(is_handed_over("compare was is --fail-on-regression"));
+
+    let cells = workspace.read("is/cells.csv");
+    let (fewer, _) = cells.trim_end().rsplit_once('\n').expect("several rows");
+    workspace.write("is/cells.csv", &format!("{fewer}\n"));
+    assert!(is_handed_over("compare was is"));
 }
 
 #[test]
@@ -70,9 +131,8 @@ fn cargo_builds_the_whole_program_only_if_a_command_needs_it() {
 }
 
 #[test]
-fn commands_on_the_core_papers_and_on_studies_stay() {
+fn commands_on_the_core_papers_stay() {
     let workspace = Workspace::new();
-    workspace.write("runs.csv", "method,seed,loss\na,0,1\na,1,2\nb,0,3\nb,1,5\n");
     for (line, expected) in [
         ("core --plan", "to run"),
         ("list core", "sparsified-sgd"),
@@ -87,8 +147,9 @@ fn commands_on_the_core_papers_and_on_studies_stay() {
         ("sgd-max-margin/rates --size smoke --name mine", "mine"),
         ("compare mine mine", "mine"),
         ("export mine tables", "wrote"),
-        ("new study --results runs.csv", "study"),
-        ("--root study", "loss"),
+        ("race --help", "--baselines"),
+        ("new --help", "--results"),
+        ("clean", "removed"),
         // A mistake is reported at once, with every paper as a candidate.
         ("swlap", "did you mean `swalp`?"),
         ("show swlap", "did you mean `swalp`?"),

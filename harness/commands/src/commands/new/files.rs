@@ -11,12 +11,12 @@ pub(crate) fn read(path: &Path) -> Result<String> {
 }
 
 /// A new project's `.gitattributes`. Sources enter digests, so they need the same bytes in every checkout.
-pub(crate) const ATTRIBUTES: &str = "* text=auto eol=lf\n";
+pub const ATTRIBUTES: &str = "* text=auto eol=lf\n";
 
 /// The writes of one command. They are undone on drop unless they are [kept](Self::keep), so that a
 /// full disk does not block the next attempt.
 #[derive(Default)]
-pub(crate) struct Changes {
+pub struct Changes {
     /// New files and folders, each folder before its contents.
     created: Vec<PathBuf>,
     /// Edited files with their previous contents.
@@ -24,11 +24,8 @@ pub(crate) struct Changes {
 }
 
 impl Changes {
-    pub(crate) fn write(
-        &mut self,
-        path: &Path,
-        content: &(impl AsRef<[u8]> + ?Sized),
-    ) -> Result<()> {
+    /// Writes a file, and creates its folders.
+    pub fn write(&mut self, path: &Path, content: &(impl AsRef<[u8]> + ?Sized)) -> Result<()> {
         if let Ok(previous) = fs::read(path) {
             self.replaced.push((path.to_owned(), previous));
         }
@@ -52,7 +49,8 @@ impl Changes {
             .collect()
     }
 
-    pub(crate) fn keep(mut self) {
+    /// Makes the writes permanent.
+    pub fn keep(mut self) {
         self.created.clear();
         self.replaced.clear();
     }

@@ -16,7 +16,6 @@ use harness_scheduler::{Datasets, Work};
 use super::{Pending, Prepared, SIZE, data, publish};
 use crate::maintenance::stability::execution::run_cells;
 use crate::maintenance::stability::{STORE, missing_result};
-use crate::optional::{measure_claims, report_kind};
 use crate::records::digest::cells;
 use crate::records::evidence::held_out::{
     data_digest, definition_digest, measurements_digest, table_path,
@@ -53,7 +52,7 @@ pub(super) fn run(
         if let Some(problem) = runs.runs().iter().find_map(missing_result) {
             bail!(problem);
         }
-        Ok(measure_claims(&paper.paper, manifest, SIZE, &runs))
+        Ok(project.measure_claims(&paper.paper, manifest, SIZE, &runs))
     };
     let record = |look: u32, judged: &Judged| {
         require_judged(judged)?;
@@ -71,7 +70,7 @@ pub(super) fn run(
         anyhow::Ok(())
     };
 
-    let kind = report_kind(&paper.manifest);
+    let kind = project.report_kind(&paper.manifest);
     if let Some(unfinished) = pending.entry.unfinished() {
         // The recorded looks are taken again, usually from the cache. They show that this code continues the same run.
         let mut has_changed = false;

@@ -18,7 +18,6 @@ use self::reuse::{ReusePlan, SIZE};
 use crate::error::usage_error;
 use crate::execution::estimates::estimate;
 use crate::execution::{execute, missing_data, threads};
-use crate::optional::{judge, measure};
 use crate::publish::digests;
 use crate::publish::overview::overview;
 use crate::publish::render::{committed_files, render_report};
@@ -244,7 +243,7 @@ impl Update {
         let folder = project.reports(SIZE).join(slug);
 
         let local = LocalRecord::read(project, &folder);
-        let partial = measure(&paper.paper, manifest, SIZE, runs, &Context::default());
+        let partial = project.measure(&paper.paper, manifest, SIZE, runs, &Context::default());
         let report = reuse.complete(slug, partial.report);
         let mut evidence = Arc::clone(&paper.evidence);
         evidence::compare(
@@ -254,7 +253,7 @@ impl Update {
             &report.measurements,
         );
         let context = context_of(project, manifest, &evidence, SIZE, &report.measurements)?;
-        let mut results = judge(manifest, SIZE, report, &context);
+        let mut results = project.judge(manifest, SIZE, report, &context);
         let files = committed_files(project, &mut results, &folder)?;
         digests::write(&results.report, &files, &folder)?;
         project.renew_evidence(slug);

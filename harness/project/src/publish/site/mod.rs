@@ -14,7 +14,6 @@ use harness_site::{Paper, Pictures};
 
 use self::stamp::{Inputs, SHARED, section, source};
 use crate::error::usage_error;
-use crate::optional::report_kind;
 use crate::publish::overview::{documents, entry, listed as listed_papers};
 use crate::publish::performance;
 use crate::publish::render::redraw_all;
@@ -180,7 +179,7 @@ fn load<'a>(
     let mut pictures = Pictures::new();
     for (&size, results) in entry.results.iter().filter(|(size, _)| is_drawn(**size)) {
         let with_path = |(name, numbers)| (format!("{}/{name}", report(size)), numbers);
-        let numbers = numbers(results, report_kind(&paper.manifest))?;
+        let numbers = numbers(results, project.report_kind(&paper.manifest))?;
         pictures.extend(numbers.into_iter().map(with_path));
     }
     Ok((Paper::new(root, &entry), pictures))

@@ -17,7 +17,6 @@ use harness_core::manifest::Manifest;
 use harness_core::{Axes, Size};
 use harness_report::Stability;
 
-use crate::optional::findings;
 use crate::records::committed::measurements;
 use crate::records::digest::{digest, without_controls};
 use crate::workspace::{LoadedPaper, Project};
@@ -133,11 +132,11 @@ pub(crate) fn problem(project: &Project, paper: &LoadedPaper) -> Result<Option<S
 /// Reads the confirmation of the full-size measurements `first`; `None` if none of its verdicts counts. Only the failures
 /// of an outdated table do. `check` names such a table, and a damaged one.
 pub(super) fn read(
-    root: &Path,
+    project: &Project,
     manifest: &Manifest,
     first: &[Measurement],
 ) -> Option<Confirmation> {
-    let table = Stability::read(&table_path(root, &manifest.paper.slug)).ok()??;
+    let table = Stability::read(&table_path(&project.root, &manifest.paper.slug)).ok()??;
     let is_current = is_current(&table, manifest, first);
     let mut report = table.seeds.into_iter().next()?;
     let rows = report.measurements.into_iter();
@@ -145,7 +144,7 @@ pub(super) fn read(
     report.measurements = measurements;
 
     let mut confirmation = Confirmation::default();
-    let findings = findings(manifest, Size::Paper, &report);
+    let findings = project.findings(manifest, Size::Paper, &report);
     for finding in &findings {
         if is_current || finding.verdict == Verdict::NotReproduced {
             confirmation

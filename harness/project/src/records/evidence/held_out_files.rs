@@ -10,7 +10,7 @@ use std::path::{Path, absolute};
 
 use harness_core::manifest::{HeldOutProblem, HeldOutRun, Manifest};
 use harness_core::{Cell, Paper};
-use harness_study::is_code;
+use harness_scheduler::source::is_code;
 use kit_files::axis::path_of;
 use walkdir::WalkDir;
 

@@ -23,7 +23,7 @@ pub(crate) fn read(
 ) -> Result<Evidence, String> {
     let mut evidence = Evidence {
         held_out: held_out::read(project, &paper.paper, &paper.manifest)?,
-        on_request: on_request::read(&project.root, &paper.manifest, whole),
+        on_request: on_request::read(project, &paper.manifest, whole),
         ..Evidence::default()
     };
     compare_with_report(project, &paper.manifest, &mut evidence);
@@ -47,5 +47,5 @@ pub(crate) fn compare(
     full_size: &[Measurement],
 ) {
     held_out::compare(manifest, &mut evidence.held_out, full_size);
-    evidence.confirmation = confirmation::read(&project.root, manifest, full_size);
+    evidence.confirmation = confirmation::read(project, manifest, full_size);
 }

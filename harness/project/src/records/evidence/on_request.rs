@@ -7,7 +7,7 @@ use harness_core::claims::{RecordedClaim, Verdict};
 use harness_core::manifest::Manifest;
 use harness_report::{Report, measured_and_criterion};
 
-use crate::optional::{findings, report_kind};
+use crate::workspace::Project;
 
 /// Returns the folder that holds these results, as a `claims.csv` and the tables of tuning.
 pub(crate) fn folder(root: &Path, slug: &str) -> PathBuf {
@@ -15,13 +15,14 @@ pub(crate) fn folder(root: &Path, slug: &str) -> PathBuf {
 }
 
 /// Reads the results of the claims that `whole` has beyond the paper's own run.
-pub(super) fn read(root: &Path, own: &Manifest, whole: &Manifest) -> Vec<RecordedClaim> {
+pub(super) fn read(project: &Project, own: &Manifest, whole: &Manifest) -> Vec<RecordedClaim> {
     if own.left_out.is_empty() {
         return Vec::new();
     }
-    let Ok(report) =
-        Report::read_for_verdicts(&folder(root, &whole.paper.slug), report_kind(whole))
-    else {
+    let Ok(report) = Report::read_for_verdicts(
+        &folder(&project.root, &whole.paper.slug),
+        project.report_kind(whole),
+    ) else {
         return Vec::new();
     };
 
@@ -29,7 +30,7 @@ pub(super) fn read(root: &Path, own: &Manifest, whole: &Manifest) -> Vec<Recorde
     for (claim, finding) in whole
         .claims
         .iter()
-        .zip(findings(whole, Size::Paper, &report))
+        .zip(project.findings(whole, Size::Paper, &report))
     {
         let is_tested = finding.verdict != Verdict::Untested
             && report.measurements.iter().any(|row| row.claim == claim.id);

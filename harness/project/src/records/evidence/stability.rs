@@ -9,7 +9,6 @@ use harness_core::claims::{self, Kind};
 use harness_core::manifest::Manifest;
 use harness_report::{Stability, StabilityEntry, write_atomically};
 
-use crate::optional::findings;
 use crate::records::committed::{judged_seeds, measurements, stability_table, verdict_data};
 use crate::records::digest::{digest, is_current, without_controls};
 use crate::workspace::{LoadedPaper, Project};
@@ -31,7 +30,7 @@ pub(crate) fn stability_entry<'a>(
 
     Ok(Some(StabilityEntry {
         manifest,
-        flips: other_seeds.flips(&findings(manifest, size, &committed)),
+        flips: other_seeds.flips(&project.findings(manifest, size, &committed)),
         is_out_of_date: !is_current(&other_seeds.cells, manifest, size, &committed.measurements),
     }))
 }

@@ -15,7 +15,6 @@ use harness_report::{Context, Report, Results};
 
 pub(crate) use self::gap::Gap;
 pub(crate) use self::samples::{NATIVE_FILE, Samples};
-use crate::optional::judge;
 use crate::workspace::Project;
 
 /// Compares the verdicts and numbers of fresh results with the committed ones.
@@ -50,7 +49,7 @@ pub(crate) fn equivalent_report<'a>(
     let slug = &manifest.paper.slug;
     let tolerance = manifest.paper.native_arithmetic?;
     let samples = Samples::read(folder).ok()?.filter(Samples::is_foreign)?;
-    let committed = judge(manifest, fresh.size, Report::read(folder).ok()?, context);
+    let committed = project.judge(manifest, fresh.size, Report::read(folder).ok()?, context);
 
     let rows = committed.report.cells.iter();
     let digests: BTreeMap<_, _> = rows.map(|row| (row.cell(slug), &row.digest)).collect();

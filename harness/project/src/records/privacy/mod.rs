@@ -13,7 +13,7 @@ use std::collections::BTreeSet;
 use std::path::{Component, Path, PathBuf};
 
 use harness_core::manifest::Manifest;
-use harness_study::is_code;
+use harness_scheduler::source::is_code;
 
 use crate::workspace::{Project, git};
 

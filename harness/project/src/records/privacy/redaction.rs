@@ -9,7 +9,7 @@ use harness_core::Outcome;
 use harness_core::claims::Measured;
 use harness_core::manifest::{Manifest, Study};
 use harness_report::Report;
-use harness_study::is_code;
+use harness_scheduler::source::is_code;
 
 use super::{Privacy, PrivateNames};
 use crate::workspace::Project;

@@ -11,8 +11,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use anyhow::Result;
 use harness_core::Size;
 use harness_core::diagnostics::listed;
-use harness_race::score_differences;
-use harness_report::{Differences, Pair, SweepTable, code, differences};
+use harness_report::{Differences, Pair, Report, SweepTable, code, differences};
 
 pub use self::estimates::ChangedEstimate;
 pub use self::regressions::Regressions;
@@ -56,6 +55,8 @@ pub struct Comparison {
     pub estimates: Vec<ChangedEstimate>,
     /// The inputs that differ, as phrases with code spans.
     pub inputs: Vec<String>,
+    /// The papers whose plug-in the program lacks, and whether their reports differ. The plug-in would compare more.
+    pub without_plugin: BTreeMap<String, bool>,
 }
 
 impl Comparison {
@@ -96,7 +97,7 @@ impl Project {
 
     /// Compares two sets of reports. The tables of a known paper get its display names, as in `run`.
     fn compare_named(&self, one: &ReportSet, other: &ReportSet) -> Comparison {
-        let mut comparison = compare(one, other);
+        let mut comparison = compare(self, one, other);
         for (slug, tables) in &mut comparison.sweeps {
             if !tables.is_empty()
                 && let Ok(paper) = self.load_whole(slug)
@@ -129,7 +130,7 @@ impl Project {
     }
 }
 
-fn compare(one: &ReportSet, other: &ReportSet) -> Comparison {
+fn compare(project: &Project, one: &ReportSet, other: &ReportSet) -> Comparison {
     let (pairs, keys): (Vec<_>, Vec<_>) = pairs(one, other).into_iter().unzip();
     let estimates = pairs.iter().zip(&keys).flat_map(|(pair, [was, is])| {
         estimates::changed(&pair.paper, &one.claims[was], &other.claims[is])
@@ -159,7 +160,20 @@ fn compare(one: &ReportSet, other: &ReportSet) -> Comparison {
     }
 
     let mut tables = differences(&pairs);
-    tables.extend(score_differences(&pairs));
+    let plugins = project.plugins();
+    tables.extend(
+        plugins
+            .iter()
+            .filter_map(|plugin| plugin.differences(&pairs)),
+    );
+    let mut without_plugin = BTreeMap::new();
+    for (Pair { was, is, .. }, [(slug, _), _]) in pairs.iter().zip(&keys) {
+        if project.lacks_plugin_of_uncompiled(slug) {
+            // A table may hold NaN, which differs from itself.
+            let [was, is] = [was, is].map(|side| side.report.as_ref().map(Report::files));
+            *without_plugin.entry(slug.clone()).or_default() |= was != is;
+        }
+    }
     let only_was = one.papers_missing_from(other);
     Comparison {
         was: one.label.clone(),
@@ -172,7 +186,8 @@ fn compare(one: &ReportSet, other: &ReportSet) -> Comparison {
         sweeps: sweeps.collect(),
         estimates: estimates.collect(),
         inputs: changed_inputs(one, other, &keys),
-        regressions: Regressions::new(&pairs, &only_was),
+        regressions: Regressions::new(plugins, &pairs, &only_was),
+        without_plugin,
         only_was,
         only_is: other.papers_missing_from(one),
     }

@@ -1,8 +1,9 @@
 //! Finds what got worse between two sets of reports.
 
 use harness_core::claims::Verdict;
-use harness_race::ScoreChanges;
 use harness_report::Pair;
+
+use crate::workspace::plugin::Plugin;
 
 /// The result of a search for regressions.
 #[derive(Clone, Debug, Default)]
@@ -18,12 +19,19 @@ pub struct Regressions {
 }
 
 impl Regressions {
-    pub(super) fn new(pairs: &[Pair<'_>], missing_reports: &[String]) -> Self {
+    pub(super) fn new(
+        plugins: &[&dyn Plugin],
+        pairs: &[Pair<'_>],
+        missing_reports: &[String],
+    ) -> Self {
         let mut regressions = Self::default();
         for pair in pairs {
-            let scores = ScoreChanges::of_pair(pair);
-            regressions.add_verdicts(pair, scores.is_some());
-            regressions.add_scores(&pair.paper, &scores.unwrap_or_default());
+            let check = plugins.iter().find_map(|plugin| plugin.check_pair(pair));
+            let check = check.unwrap_or_default();
+            regressions.add_verdicts(pair, &check.replaced_claims);
+            regressions.compared += check.compared;
+            regressions.found.extend(check.found);
+            regressions.undecided.extend(check.undecided);
         }
         let missing = missing_reports.iter();
         let missing = missing.map(|paper| format!("{paper}: the later report is missing."));
@@ -36,7 +44,7 @@ impl Regressions {
         self.compared > 0 && self.found.is_empty() && self.undecided.is_empty()
     }
 
-    fn add_verdicts(&mut self, pair: &Pair<'_>, is_race: bool) {
+    fn add_verdicts(&mut self, pair: &Pair<'_>, replaced: &[String]) {
         for (claim, was) in &pair.was.verdicts {
             let Some(is) = pair.is.verdicts.get(claim) else {
                 continue;
@@ -44,7 +52,7 @@ impl Regressions {
             let is_tested = [was, is]
                 .iter()
                 .all(|verdict| *verdict != Verdict::Untested.name());
-            if !is_tested || is_race && ScoreChanges::replaces_claim(claim) {
+            if !is_tested || replaced.contains(claim) {
                 continue;
             }
 
@@ -55,46 +63,5 @@ impl Regressions {
                     .push(format!("{paper}: claim {claim} is no longer reproduced."));
             }
         }
-    }
-
-    /// Records a regression for each method whose score fell or whose runs are missing. A change of
-    /// scoring rules, or too few replicates, is recorded as undecided.
-    fn add_scores(&mut self, race: &str, scores: &ScoreChanges) {
-        self.compared += scores.changes.len();
-        if scores.has_other_rules {
-            self.undecided.push(format!(
-                "{race}: the two reports were scored by different rules; race both sides with one version of the \
-                 program and one metric."
-));
-        }
-
-        let undecided = scores.changes.iter().filter(|change| change.is_undecided());
-        self.undecided.extend(undecided.map(|change| {
-            format!(
-                "{race}: the score of {} went from {:.3} to {:.3}, and {} replicates cannot rule out a fall by half; \
-                 use a larger `--size` or more `--replicates`.",
-                change.method, change.was, change.is, change.replicates
-            )
-        }));
-
-        let fallen = scores.changes.iter().filter(|change| change.has_fallen());
-        self.found.extend(fallen.map(|change| {
-            let drop = change.was - change.is;
-            // Show two digits of even a small drop.
-            let decimals = (2..12).find(|n| drop * 10_u64.pow(*n) as f64 >= 10.0);
-            let decimals = decimals.unwrap_or(12) as usize;
-            format!(
-                "{race}: the score of {} fell from {:.decimals$} to {:.decimals$}, by {drop:.decimals$} \
-                 [{:.decimals$}, {:.decimals$}].",
-                change.method, change.was, change.is, -change.high, -change.low
-            )
-        }));
-
-        self.found.extend(scores.missing.iter().map(|method| {
-            format!(
-                "{race}: the later report has no runs of {method} to compare; use the same names, problems \
-                 and budgets on both sides."
-            )
-        }));
     }
 }

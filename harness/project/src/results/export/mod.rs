@@ -17,8 +17,6 @@ use harness_report::{Context, Files, Format, Origin, Results, RoCrate, export_as
 use harness_scheduler::Work;
 
 use crate::error::usage_error;
-use crate::optional::study::earlier::earlier_readings;
-use crate::optional::{judge, measure, report_kind};
 use crate::publish::full_size::with_full_size;
 use crate::records::committed::{
     committed_folder, committed_origin, committed_results, context, methodology_link, reported_work,
@@ -122,12 +120,16 @@ fn export_paper(project: &Project, request: &ExportRequest) -> Result<Exported> 
         return Ok(exported);
     }
 
-    let table = match earlier_readings(project, &paper, *size, &work)? {
+    let recovered = match project.plugin(&paper.manifest) {
+        Some(plugin) => plugin.recover_runs(project, &paper, *size, &work)?,
+        None => None,
+    };
+    let table = match recovered {
         Some(table) => table,
         None => stored(project, &work, &origin.command)?,
     };
     let context = context(project, &with_full_size(project, &paper, *size), *size)?;
-    let results = measure(&paper.paper, &paper.manifest, *size, &table, &context);
+    let results = project.measure(&paper.paper, &paper.manifest, *size, &table, &context);
 
     let metadata = metadata(
         project,
@@ -137,7 +139,7 @@ fn export_paper(project: &Project, request: &ExportRequest) -> Result<Exported> 
         &context,
         paper.paper.manifest,
     )?;
-    let kind = report_kind(&paper.manifest);
+    let kind = project.report_kind(&paper.manifest);
     let mut files = export_as(&results, kind, &table, *format, &metadata)?;
     if has_frames {
         files.extend(results.frame_files(*format)?);
@@ -183,7 +185,7 @@ fn export_committed(
                 command,
                 ..RoCrate::default()
             };
-            let kind = report_kind(&paper.manifest);
+            let kind = project.report_kind(&paper.manifest);
             export_as(&results, kind, &RunTable::default(), format, &about)?
         }
     };
@@ -224,14 +226,14 @@ fn export_variant(
     };
     let needs_claims = [Format::Latex, Format::Junit].contains(&request.format);
     let mut results = match definition {
-        Definition::Current => measure(paper, manifest, run.size, &table, &context),
+        Definition::Current => project.measure(paper, manifest, run.size, &table, &context),
         Definition::Lost(_) if needs_claims => {
             return usage_error(format!(
                 "this format needs the manifest of `{target}`; allowed: parquet, csv, json"
             ));
         }
         Definition::Recorded(report) | Definition::Lost(report) => {
-            judge(manifest, run.size, report, &context)
+            project.judge(manifest, run.size, report, &context)
         }
     };
 
@@ -259,7 +261,7 @@ fn export_variant(
     });
     let text: String = generated.unwrap_or_else(|| paper.manifest.to_owned());
     let metadata = metadata(project, request, &results, origin, &context, &text)?;
-    let kind = report_kind(manifest);
+    let kind = project.report_kind(manifest);
     let files = export_as(&results, kind, &table, request.format, &metadata)?;
     write(&request.folder, &files, exported_cells(&table))
 }
@@ -283,7 +285,7 @@ fn metadata(
         metadata.toolchain = project.toolchain(&results.manifest.paper.slug);
         metadata.files = documents(project, manifest)?;
         let report = results.report.files().into_iter();
-        let kind = report_kind(results.manifest);
+        let kind = project.report_kind(results.manifest);
         let report = report.chain(results.render(kind, &origin, context.other_seeds.as_deref())?);
         let report = report.map(|(name, bytes)| (format!("report/{name}"), bytes));
         metadata.files.extend(report);

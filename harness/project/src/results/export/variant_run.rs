@@ -108,7 +108,7 @@ impl StoredRun {
         loop {
             let runs = stored_in(project, &mut engine, &selected.work(root_seed), &command)?;
             let has_more = if request.until_decided {
-                selected.next_look(request, &runs)
+                selected.next_look(project, request, &runs)
             } else {
                 selected.add_confirmations(request, &runs) > 0
                     && selected.cells.len() > runs.runs().len()
@@ -155,7 +155,8 @@ impl StoredRun {
         while has_next {
             let look = selected.cells.iter().filter_map(|cell| runs.get(cell));
             let look = RunTable::new(look.cloned().collect());
-            has_next = look.runs().len() < runs.runs().len() && selected.next_look(request, &look);
+            has_next = look.runs().len() < runs.runs().len()
+                && selected.next_look(project, request, &look);
         }
         Ok(Self {
             selected,

@@ -14,7 +14,6 @@ use harness_formats::outcomes;
 use harness_report::{Context, Files, Report, Results};
 use harness_scheduler::Execution;
 
-use crate::optional::{judge, measure};
 use crate::publish::digests::{self, stored_files};
 use crate::publish::full_size::with_full_size;
 use crate::publish::render::committed_files;
@@ -151,6 +150,7 @@ impl DifferenceLog {
     /// Compares the numbers of two reports, and returns the results whose files are compared with the committed ones.
     fn numbers<'a>(
         &mut self,
+        project: &Project,
         committed: &Report,
         manifest: &'a Manifest,
         fresh: Results<'a>,
@@ -178,7 +178,7 @@ impl DifferenceLog {
             return None;
         }
 
-        let committed = judge(manifest, size, committed.clone(), context);
+        let committed = project.judge(manifest, size, committed.clone(), context);
         let [before, now] =
             [(&committed, before), (&fresh, now)].map(|(results, report)| Results {
                 report,
@@ -238,12 +238,13 @@ impl DifferenceLog {
         let committed = committed_folder(project, size, slug);
         let mut reported = Report::read(&committed)?;
 
-        let mut results = measure(&paper.paper, manifest, size, table, &context);
+        let mut results = project.measure(&paper.paper, manifest, size, table, &context);
         if is_redacted(&mut reported) {
             redact(project, manifest, &committed, &mut results.report);
-            results = judge(manifest, size, results.report, &context);
+            results = project.judge(manifest, size, results.report, &context);
         }
-        let Some(mut results) = self.numbers(&reported, manifest, results, &context) else {
+        let Some(mut results) = self.numbers(project, &reported, manifest, results, &context)
+        else {
             return Ok(());
         };
 

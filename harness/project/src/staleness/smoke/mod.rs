@@ -361,7 +361,7 @@ pub(crate) fn run_uncached(
 }
 
 /// Returns whether a cell computed something that can be compared.
-pub(crate) const fn has_result(outcome: &Outcome) -> bool {
+pub const fn has_result(outcome: &Outcome) -> bool {
     !matches!(outcome, Outcome::Skipped { .. } | Outcome::Failed { .. })
 }
 

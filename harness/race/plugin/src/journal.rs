@@ -4,13 +4,11 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Once, mpsc};
 
+use harness_project::{Project, Purpose};
 use harness_report::{ReportError, write_atomically};
 use harness_scheduler::{Plan, Progress};
 use kit_race::entry::Journal;
 use kit_race::{Entry, names};
-
-use crate::workspace::Project;
-use crate::workspace::observer::Purpose;
 
 const FOLDER: &str = "trials";
 const LEDGER: &str = "inputs.ledger";
@@ -29,7 +27,7 @@ pub(crate) struct RunCache {
 
 impl RunCache {
     pub(crate) fn new(project: &Project, race: &str, problem: &str) -> Self {
-        let has_sources = project.config.facts.of_paper(race).is_some();
+        let has_sources = project.has_source_digests(race);
         Self {
             folder: project.store().join(FOLDER).join(problem),
             race: race.to_owned(),
@@ -104,7 +102,7 @@ pub(crate) fn with_journal<T>(
         return execute();
     }
     let cell = plan.jobs().first().map(|job| &job.cell);
-    if cell.is_some_and(|cell| project.config.facts.of_paper(&cell.paper).is_some()) {
+    if cell.is_some_and(|cell| project.has_source_digests(&cell.paper)) {
         Entry::track_all(|id| ledger(project, id));
     }
     let problem = cell.and_then(|cell| Entry::find(cell.axes.get("problem")?.as_text()?));

@@ -3,13 +3,10 @@
 use std::path::PathBuf;
 
 use anyhow::Result;
+use harness_commands::plugin::{Changes, Session, Status, typed_program_name};
 use harness_core::manifest::{declares_race, read};
 use harness_project::{unknown, usage_error};
 use serde_json::json;
-
-use crate::commands::new::files::Changes;
-use crate::exit::Status;
-use crate::session::Session;
 
 pub(crate) fn new(session: &Session, name: &str, race: &str) -> Result<Status> {
     // The compiled manifests, since the current folder may hold a project without races.
@@ -42,7 +39,7 @@ pub(crate) fn new(session: &Session, name: &str, race: &str) -> Result<Status> {
     let text = format!(
         "wrote {0}; edit it, then run\n{1} race {0}",
         file.display(),
-        crate::call::typed().as_deref().unwrap_or("reproduce")
+        typed_program_name().as_deref().unwrap_or("reproduce")
     );
     session.print_result(&json!({ "schema": 1, "race": race, "file": file }), &text)?;
     Ok(Status::Success)

@@ -1,64 +1,12 @@
-//! Describes the runs of a study's script: a table with one row for each, and the inputs that they read.
+//! Asks a paper's [`Source`] which files and variables its runs have read.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::fs;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
-use harness_core::RunTable;
-use harness_report::ReportError;
 use harness_scheduler::Work;
 use harness_scheduler::source::{Source, Task};
 
-use crate::request::ParsedRequest;
-use crate::selection::Selected;
-use crate::variant::tables_folder;
-use crate::workspace::Project;
-
-/// The name of that table. It lies beside the Parquet tables rather than in the report, because it holds this machine's paths.
-const RUNS_FILE: &str = "runs.csv";
-
-impl Project {
-    /// Returns the CSV file with each run's settings, seed, metrics and folder, if a request has run a script.
-    pub fn runs_table(&self, request: &ParsedRequest, slug: &str) -> Option<PathBuf> {
-        Some(tables_folder(self, request).join(slug).join(RUNS_FILE)).filter(|file| file.is_file())
-    }
-}
-
-/// Writes the table into a folder that exists, if the paper is a study of a script.
-pub(crate) fn write_runs(
-    project: &Project,
-    selected: &Selected,
-    root_seed: u64,
-    table: &RunTable,
-    folder: &Path,
-) -> Result<(), ReportError> {
-    let file = folder.join(RUNS_FILE);
-    match list_runs(project, selected, root_seed, table) {
-        Some(bytes) => fs::write(&file, bytes).map_err(ReportError::io("write", &file)),
-        // An earlier run of this name started a script.
-        None if file.is_file() => fs::remove_file(&file).map_err(ReportError::io("remove", &file)),
-        None => Ok(()),
-    }
-}
-
-/// Returns the table as CSV; `None` unless the paper is a study of a script.
-fn list_runs(
-    project: &Project,
-    selected: &Selected,
-    root_seed: u64,
-    table: &RunTable,
-) -> Option<Vec<u8>> {
-    let source = source(project, selected.paper.slug)?;
-    let experiment = selected.manifest.experiments.first()?;
-    let store = project.store();
-
-    let runs = table.runs().iter().map(|run| {
-        let mut task = Task::new(&run.cell, experiment, &store, root_seed);
-        task.study = selected.manifest.study();
-        (task, run)
-    });
-    source.list(&runs.collect::<Vec<_>>())
-}
+use super::Project;
 
 /// Returns the fingerprint of each file and variable that the valid runs of some cells have read; empty for other papers.
 pub(crate) fn traced_inputs(project: &Project, work: &Work<'_>) -> BTreeMap<String, String> {
@@ -107,14 +55,14 @@ pub(crate) fn changed_packages(project: &Project, work: &Work<'_>) -> BTreeSet<S
     files.into_iter().flatten().collect()
 }
 
-/// Asks a study's source about each of some cells; empty for other papers.
+/// Asks a paper's source about each of some cells; empty for other papers.
 fn map_tasks<T>(
     project: &Project,
     work: &Work<'_>,
     ask: impl Fn(&dyn Source, &Task<'_>) -> T,
 ) -> Vec<T> {
     let (Some(source), Some(experiment)) = (
-        source(project, work.paper.slug),
+        project.source(work.paper.slug),
         work.manifest.experiments.first(),
     ) else {
         return Vec::new();
@@ -130,6 +78,9 @@ fn map_tasks<T>(
     answers
 }
 
-fn source<'a>(project: &'a Project, slug: &str) -> Option<&'a dyn Source> {
-    project.papers.program(slug)?.source()
+impl Project {
+    /// Returns the source with which a plug-in replaces a paper's worker.
+    pub fn source(&self, slug: &str) -> Option<&dyn Source> {
+        self.papers.program(slug)?.source()
+    }
 }

@@ -3,20 +3,18 @@
 use std::collections::BTreeMap;
 
 use anyhow::Result;
+use harness_project::execution::threads;
+use harness_project::selection::select;
+use harness_project::{ParsedRequest, Project, RunRequest, usage_error};
 use harness_race::entries::Entrants;
 use harness_race::entries::cost::{seconds, text};
 use kit_race::names::RECIPE;
 
-use crate::error::usage_error;
-use crate::execution::threads;
-use crate::optional::race::entries::warn;
-use crate::request::{ParsedRequest, RunRequest};
-use crate::selection::select;
-use crate::workspace::Project;
+use crate::entries::{pack, warn};
 
 /// Leaves out the speed-ups, and then the slowest baselines, until a race on a workload fits into `minutes`. The
 /// recipe and the first other baseline stay. Cached cells count too, so that a resumed race has the same methods.
-pub(super) fn fit(
+pub(crate) fn fit(
     project: &Project,
     request: &RunRequest,
     entrants: &mut Entrants,
@@ -25,7 +23,7 @@ pub(super) fn fit(
     let mut request = request.clone();
     let mut omitted = Vec::new();
     loop {
-        request.entries = Some(entrants.clone());
+        request.entries = Some(pack(entrants)?);
         let race = select(project, &ParsedRequest::new(request.clone()))?
             .papers
             .swap_remove(0);

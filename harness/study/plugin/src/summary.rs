@@ -1,19 +1,14 @@
-//! Formats a study's table, verdict lines and notes for the terminal.
+//! Formats a study's table and notes for the terminal.
 
-pub(crate) mod new;
-
+use harness_commands::plugin::output;
 use harness_core::claims::Verdict;
 use harness_project::PaperRun;
 use harness_report::Results;
 use harness_study_report::StudySummary;
 
-use crate::output;
-
 const MAX_SETTINGS: usize = 12;
 /// The number of runs that a note names in the terminal.
 const MAX_NAMED: usize = 5;
-/// The number of words in a verdict line, after the claim's id and a verdict of up to two words.
-const MAX_WORDS: usize = 22;
 
 /// Returns the best settings; nothing for a paper that is no study.
 pub(crate) fn lines(results: &Results<'_>) -> Vec<String> {
@@ -41,19 +36,6 @@ pub(crate) fn lines(results: &Results<'_>) -> Vec<String> {
         );
     }
     lines
-}
-
-/// Packs the sentences of a verdict into short lines.
-pub(crate) fn verdict_lines(sentences: &[String]) -> Vec<String> {
-    let mut lines: Vec<Vec<&str>> = Vec::new();
-    for sentence in sentences {
-        let words: Vec<&str> = sentence.split_whitespace().collect();
-        match lines.last_mut() {
-            Some(line) if line.len() + words.len() <= MAX_WORDS => line.extend(words),
-            _ => lines.extend(words.chunks(MAX_WORDS).map(<[&str]>::to_vec)),
-        }
-    }
-    lines.iter().map(|words| words.join(" ")).collect()
 }
 
 /// Returns what follows the verdicts: their causes, and the notes on the claims and on the runs.

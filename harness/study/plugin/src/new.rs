@@ -3,6 +3,9 @@
 use std::path::{Path, absolute};
 
 use anyhow::Result;
+use harness_commands::plugin::{
+    ATTRIBUTES, Changes, NewStudy, Session, Status, output, typed_program_name,
+};
 use harness_core::diagnostics;
 use harness_core::manifest::{self, Study};
 use harness_core::shell::quoted;
@@ -11,12 +14,7 @@ use harness_project::usage_error;
 use harness_study::Proposal;
 use serde_json::json;
 
-use crate::args::NewArguments;
-use crate::commands::new::files::{ATTRIBUTES, Changes};
-use crate::exit::Status;
-use crate::output;
-use crate::session::Session;
-use crate::study::shortened;
+use crate::summary::shortened;
 
 /// The number of values or columns that one line of the message lists.
 const MAX_LISTED: usize = 8;
@@ -30,20 +28,25 @@ struct Draft {
     message: String,
 }
 
-/// Creates the study's folder. `links` holds the lines of `[paper]` that follow the title.
-pub(crate) fn new(session: &Session, arguments: &NewArguments, links: &str) -> Result<Status> {
-    let slug = &arguments.slug;
+/// Creates the study's folder.
+pub(crate) fn new(session: &Session, arguments: NewStudy<'_>) -> Result<Status> {
+    let NewStudy {
+        slug,
+        title,
+        links,
+        command,
+        results,
+    } = arguments;
     let folder = Path::new(slug);
     if folder.exists() {
         return usage_error(format!("{slug} already exists"));
     }
 
-    let results = arguments.results.as_deref();
     let Draft {
         keys,
         claim,
         message,
-    } = match &arguments.command {
+    } = match command {
         Some(command) => draft_from_script(command, results)?,
         None => draft_from_table(results.unwrap_or_default())?,
     };
@@ -54,7 +57,7 @@ pub(crate) fn new(session: &Session, arguments: &NewArguments, links: &str) -> R
     let text = format!(
         "#:schema manifest.schema.json\nschema = 2\npaper.title = {}{links}{name}\n\n[study]\n{}\n\n\
          # A claim is \"A beats B\", \"A matches B within MARGIN\" or \"A reaches NUMBER\".\n# [[claim]]\n# test = {}\n",
-        json!(arguments.title.as_ref().unwrap_or(slug)),
+        json!(title.unwrap_or(slug)),
         keys.join("\n"),
         json!(claim),
     );
@@ -68,7 +71,7 @@ pub(crate) fn new(session: &Session, arguments: &NewArguments, links: &str) -> R
 
     let value = json!({ "schema": 1, "paper": slug, "folder": absolute(folder)? });
     // A launcher always starts the program in the clone's root, and a relative path holds only in this folder.
-    let next = crate::call::typed()
+    let next = typed_program_name()
         .filter(|call| call != "reproduce")
         .map_or_else(
             || format!("cd {slug} && reproduce"),

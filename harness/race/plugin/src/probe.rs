@@ -7,6 +7,8 @@ use anyhow::Result;
 use harness_core::Cell;
 use harness_core::manifest::Race;
 use harness_core::seeds::ROOT_SEED;
+use harness_project::selection::{Selected, select};
+use harness_project::{ParsedRequest, Project, RunRequest, own_data, usage_error};
 use harness_race::entries::cost::{steps, text};
 use harness_race::entries::{Cost, Entrant, Entrants};
 use harness_scheduler::{BuildFacts, Engine, Options, Work};
@@ -14,13 +16,8 @@ use kit_race::Entry;
 use kit_race::entry::Probe;
 use kit_race::problem::inspect;
 
-use crate::error::usage_error;
-use crate::optional::race::entries::journal::{RunCache, with_current_id};
-use crate::optional::race::entries::warn;
-use crate::own_data;
-use crate::request::{ParsedRequest, RunRequest};
-use crate::selection::{Selected, select};
-use crate::workspace::Project;
+use crate::entries::{pack, warn};
+use crate::journal::{RunCache, with_current_id};
 
 /// The frames of a probe. On a built-in problem they cover a whole run at size quick; a step of a
 /// user's problem may be slow.
@@ -30,7 +27,7 @@ const FRAMES_ON_PROBLEM: usize = 70;
 const FRAMES_ON_WORKLOAD: usize = 12;
 
 /// Evaluates a problem, adds it and its warnings to the entrants, and returns it under its final id.
-pub(super) fn problem(
+pub(crate) fn problem(
     project: &Project,
     mut entry: Arc<Entry>,
     entrants: &mut Entrants,
@@ -68,7 +65,7 @@ pub(super) fn problem(
 }
 
 /// Runs the start of single cells of a race.
-pub(super) struct Prober<'a> {
+pub(crate) struct Prober<'a> {
     project: &'a Project,
     request: RunRequest,
     race: Selected,
@@ -76,15 +73,13 @@ pub(super) struct Prober<'a> {
 }
 
 impl<'a> Prober<'a> {
-    pub(super) fn new(
+    pub(crate) fn new(
         project: &'a Project,
         request: &RunRequest,
         entrants: &Entrants,
     ) -> Result<Self> {
-        let request = RunRequest {
-            entries: Some(entrants.clone()),
-            ..request.clone()
-        };
+        let mut request = request.clone();
+        request.entries = Some(pack(entrants)?);
         let parsed = ParsedRequest::new(request.clone());
         let race = select(project, &parsed)?.papers.swap_remove(0);
         let datasets = own_data::converted(project, &project.store(), &parsed, |_| ())?;
@@ -151,7 +146,7 @@ impl<'a> Prober<'a> {
     }
 
     /// Fingerprints the user's methods, and gives them their final ids.
-    pub(super) fn methods(
+    pub(crate) fn methods(
         &self,
         methods: &mut [Arc<Entry>],
         problem: Option<&Entry>,
@@ -204,7 +199,7 @@ impl<'a> Prober<'a> {
     }
 
     /// Measures each baseline on a workload, and leaves out those that cannot train it.
-    pub(super) fn baselines(
+    pub(crate) fn baselines(
         &self,
         workload: &mut Arc<Entry>,
         entrants: &mut Entrants,

@@ -3,16 +3,14 @@
 use anyhow::Result;
 use harness_core::Value;
 use harness_core::manifest::{Manifest, Race};
+use harness_project::{RunRequest, usage_error};
 use kit_race::Entry;
-
-use crate::error::usage_error;
-use crate::request::RunRequest;
 
 const STEPS_FACTOR: f64 = 8.0;
 
 /// Multiplies the steps of a run. To limit the cost, its replicates share one tuning and score one run each, unless
 /// the request sets these axes itself.
-pub(super) fn lengthen(
+pub(crate) fn lengthen(
     manifest: &Manifest,
     problem: Option<&Entry>,
     run: &mut RunRequest,

@@ -7,16 +7,12 @@ use std::collections::BTreeMap;
 
 use anyhow::Result;
 use harness_core::{Cell, Run, RunTable, Size};
+use harness_project::cache::with_saved_runs;
+use harness_project::plugin::{committed_folder, has_result, is_report_stale};
+use harness_project::text::count;
+use harness_project::{LoadedPaper, Project};
 use harness_report::{CellRow, Report};
 use harness_scheduler::{Component, Explanation, Reason, Work};
-
-use crate::records::committed::committed_folder;
-use crate::staleness::cache::with_saved_runs;
-use crate::staleness::change::is_stale;
-use crate::staleness::smoke::has_result;
-use crate::staleness::{Stamp, report_changes};
-use crate::text::count;
-use crate::workspace::{LoadedPaper, Project};
 
 /// Returns the cached values behind a study's report, with a warning, if today's version cannot read them from their logs.
 /// Returns `None` if it can, and if the report is stale or the cache lacks its values.
@@ -43,7 +39,7 @@ pub(crate) fn earlier_readings(
         .iter()
         .filter(is_read_differently)
         .count();
-    if unread == 0 || is_stale(&report_changes(project, paper, size, Stamp::Optional)?) {
+    if unread == 0 || is_report_stale(project, paper, size)? {
         return Ok(None);
     }
 

@@ -1,30 +1,29 @@
 //! `reproduce race`: runs a race and prints its leaderboard.
 
 use anyhow::{Result, bail};
-use harness_project::race::{Leaderboard, curves};
+use harness_commands::plugin::{
+    RaceArguments, Session, Status, output, print_plan, program_name, tables_line,
+};
 use harness_project::text::approximate_time;
 use harness_project::{PaperRun, ParsedRequest, Project, RunRequest, Size};
-use harness_race::{Standing, StepTimes, settings, trials};
+use harness_race::{Leaderboard, Standing, StepTimes, curves, settings, trials};
 use serde_json::{Value, json};
 
-use super::plan::print_plan;
-use crate::args::RaceArguments;
-use crate::exit::Status;
-use crate::output;
-use crate::race::leaderboard::leaderboard_text;
-use crate::session::Session;
+use super::leaderboard::leaderboard_text;
+use super::request;
+use crate::prepare::{prepare_race, races};
+use crate::step_times::{step_times, training_code};
 
 /// Runs a race, or lists the races if none is named.
-pub(crate) fn race(session: &Session, arguments: RaceArguments) -> Result<Status> {
+pub(crate) fn race(session: &Session, arguments: &RaceArguments) -> Result<Status> {
     let project = session.project()?;
-    let only_plan = arguments.plan;
-    let request = arguments.request(|name| project.has_paper(name));
+    let request = request::of_race(project, arguments.clone());
     if request.run.papers.is_empty() && request.entries.is_empty() && request.problem.is_none() {
         return list(session, project);
     }
 
-    let race = project.prepare_race(&request)?;
-    if only_plan {
+    let race = prepare_race(project, &request)?;
+    if arguments.plan {
         return print_plan(session, &project.plan(&race.run)?);
     }
 
@@ -37,12 +36,7 @@ pub(crate) fn race(session: &Session, arguments: RaceArguments) -> Result<Status
 
     let mut lines = vec![leaderboard_text(&results, &board)];
     // These qualify the answer, and have scrolled away since the start.
-    let warnings = race
-        .run
-        .entries
-        .iter()
-        .flat_map(|entries| &entries.warnings);
-    lines.extend(warnings.map(|warning| output::wrapped(warning)));
+    lines.extend(race.warnings.iter().map(|warning| output::wrapped(warning)));
     if paper.size == Size::Smoke {
         lines.push(
             "Size smoke only checks that the code runs; its results are not meaningful.".to_owned(),
@@ -52,7 +46,7 @@ pub(crate) fn race(session: &Session, arguments: RaceArguments) -> Result<Status
     }
 
     if let Some(leader) = board.standings.first()
-        && let Some(code) = project.training_code(paper, &leader.id)
+        && let Some(code) = training_code(project, paper, &leader.id)
     {
         lines.push(format!(
             "\n# {}, as tuned here\n{code}\n",
@@ -76,11 +70,11 @@ pub(crate) fn race(session: &Session, arguments: RaceArguments) -> Result<Status
         .iter()
         .filter_map(|entry| entry.numerical_error());
     lines.extend(exceptions.map(|message| format!("First numerical exception: {message}")));
-    lines.extend(crate::summary::tables_line(&outcome));
+    lines.extend(tables_line(&outcome));
     lines.push(report_line(project, &race.run, paper));
 
     let value = if session.json {
-        document(project, &outcome.request, paper, &board)?
+        document(project, &outcome.request, &race.warnings, paper, &board)?
     } else {
         Value::Null
     };
@@ -96,26 +90,26 @@ fn report_line(project: &Project, request: &RunRequest, paper: &PaperRun) -> Str
         .or(paper.is_own.then_some(paper.paper.slug));
     match name {
         Some(name) if request.out.is_none() => {
-            format!("Report: {} open {name}", crate::call::of(project))
+            format!("Report: {} open {name}", program_name(project))
         }
         _ => format!("Report: {}", paper.folder.join("README.md").display()),
     }
 }
 
-/// Returns the output of `--json`.
+/// Returns the output of `--json`. `notes` come from the preparation of the race.
 fn document(
     project: &Project,
     request: &ParsedRequest,
+    notes: &[String],
     paper: &PaperRun,
     board: &Leaderboard<'_>,
 ) -> Result<Value> {
-    let times = &project.step_times(request, paper)?;
+    let times = &step_times(project, request, paper)?;
     let results = paper.results();
     let name = request.name.as_deref().unwrap_or(paper.paper.slug);
-    let warnings: Vec<String> = request
-        .entries
+    let warnings: Vec<String> = notes
         .iter()
-        .flat_map(|entries| entries.warnings.clone())
+        .cloned()
         .chain(board.standings.iter().flat_map(|row| board.warnings(row)))
         .chain(board.caveats())
         .collect();
@@ -129,7 +123,7 @@ fn document(
         if board.is_workload() {
             row["seconds"] = json!(times.get(&standing.id).and_then(|time| time.run_seconds));
             row["time_speedup"] = json!(time_speedup(board, times, standing));
-            row["code"] = json!(project.training_code(paper, &standing.id));
+            row["code"] = json!(training_code(project, paper, &standing.id));
         }
         row
     });
@@ -154,14 +148,14 @@ fn time_speedup(board: &Leaderboard<'_>, times: &StepTimes, row: &Standing) -> O
 
 fn list(session: &Session, project: &Project) -> Result<Status> {
     let mut rows = output::headed(&["race", "question"]);
-    let mut races = Vec::new();
-    for race in project.races()? {
+    let mut listed = Vec::new();
+    for race in races(project) {
         let question = project.load_one(race)?.manifest.paper.says.clone();
-        races.push(json!({ "race": race, "question": question }));
+        listed.push(json!({ "race": race, "question": question }));
         rows.push(vec![race.to_owned(), question]);
     }
 
-    let program = crate::call::of(project);
+    let program = program_name(project);
     let steps = [
         (format!("{program} race RACE"), "run the baselines"),
         (
@@ -180,6 +174,6 @@ fn list(session: &Session, project: &Project) -> Result<Status> {
         output::columns(&rows),
         output::columns(&steps).trim_end()
     );
-    session.print_result(&json!({ "schema": 1, "races": races }), &text)?;
+    session.print_result(&json!({ "schema": 1, "races": listed }), &text)?;
     Ok(Status::Success)
 }

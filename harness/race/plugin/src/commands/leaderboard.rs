@@ -1,9 +1,8 @@
 //! A race's leaderboard in the terminal.
 
+use harness_commands::plugin::output;
 use harness_race::{Leaderboard, Standing};
 use harness_report::Results;
-
-use crate::output;
 
 /// Formats the standings, the comparisons, the entries' warnings, the caveats and the answers.
 pub(crate) fn leaderboard_text(results: &Results<'_>, board: &Leaderboard<'_>) -> String {

@@ -1,0 +1,204 @@
+//! The interface through which studies and races join a project.
+
+use std::any::Any;
+use std::collections::BTreeMap;
+use std::fmt::Debug;
+use std::path::Path;
+
+use anyhow::Result;
+use harness_core::manifest::{self, Manifest, Worker};
+use harness_core::{Cell, Paper, RunTable, Size};
+use harness_report::{Differences, Pair, ReportError, ReportKind};
+use harness_scheduler::source::Source;
+use harness_scheduler::{EngineError, Execution, PaperFacts, Plan, Progress, Work};
+
+use super::observer::Batch;
+use super::{LoadedPaper, Project};
+
+/// A feature that a top-level table of the manifest turns on, such as `[study]`.
+///
+/// A method that is about one paper is called only if that paper has the table. Every default does nothing.
+pub trait Plugin: Debug + Sync {
+    /// Returns the name of the table.
+    fn key(&self) -> &'static str;
+
+    /// Returns the parts of a report that it replaces.
+    fn report(&self) -> &'static dyn ReportKind;
+
+    /// Opens the source of results that replaces a worker's processes. `is_output` identifies the harness's own files.
+    fn open_source(
+        &self,
+        _paper: &Paper,
+        _folder: &Path,
+        _worker: &Worker,
+        _is_output: &dyn Fn(&Path) -> bool,
+    ) -> Option<OpenedSource> {
+        None
+    }
+
+    /// Returns what it adds to the execution of its papers' cells.
+    fn hooks(&self) -> Option<&'static dyn Hooks> {
+        None
+    }
+
+    /// Returns how it runs the [`Entries`] of a request, if it accepts any.
+    fn entry_support(&self) -> Option<&'static dyn EntrySupport> {
+        None
+    }
+
+    /// Writes further files beside the Parquet tables of a run, into a folder that exists.
+    fn write_tables(
+        &self,
+        _project: &Project,
+        _work: &Work<'_>,
+        _runs: &RunTable,
+        _folder: &Path,
+    ) -> Result<(), ReportError> {
+        Ok(())
+    }
+
+    /// Returns the runs behind a paper's own report for an export, if today's cache keys cannot find them.
+    fn recover_runs(
+        &self,
+        _project: &Project,
+        _paper: &LoadedPaper,
+        _size: Size,
+        _work: &Work<'_>,
+    ) -> Result<Option<RunTable>> {
+        Ok(None)
+    }
+
+    /// Searches any two reports for regressions; `None` unless they are of its kind.
+    fn check_pair(&self, _pair: &Pair<'_>) -> Option<PairCheck> {
+        None
+    }
+
+    /// Returns a table of the differences between those of the pairs that are of its kind.
+    fn differences(&self, _pairs: &[Pair<'_>]) -> Option<Differences> {
+        None
+    }
+
+    /// Counts the saved runs in a store whose removal `clean` reports.
+    fn count_saved_runs(&self, _store: &Path) -> usize {
+        0
+    }
+
+    /// Removes the saved runs from which the chosen papers' results would be read again.
+    fn remove_saved_runs(&self, _store: &Path, _is_chosen: &dyn Fn(&str) -> bool) -> Result<()> {
+        Ok(())
+    }
+}
+
+/// A source with the digests that its cells depend on, or the reason why it cannot be read.
+pub type OpenedSource = Result<(Box<dyn Source>, PaperFacts), String>;
+
+/// The behaviour that a plug-in adds to the execution of cells.
+pub trait Hooks: Sync {
+    /// Calls `run`, which executes a batch that starts with one of the plug-in's cells.
+    fn around(
+        &self,
+        project: &Project,
+        batch: &Batch<'_, '_>,
+        progress: &dyn Progress,
+        run: &dyn Fn() -> Result<Execution, EngineError>,
+    ) -> Result<Execution, EngineError>;
+
+    /// Returns the error that stops the whole batch, if other cells would fail as this one did.
+    fn fatal_error(&self, cell: &Cell, message: &str) -> Option<String>;
+
+    /// Adjusts a paper's runs once all of them are known.
+    fn finish(&self, runs: &mut RunTable);
+}
+
+/// A user's programs that a request adds to a paper. Only the paper's plug-in reads the two texts.
+#[derive(Clone, Debug)]
+pub struct Entries {
+    /// The command that repeats the run, which its report shows.
+    pub command: String,
+    /// A JSON object that has the key `command`. It is stored with the variant and in a cluster's plan.
+    pub record: String,
+    /// What was measured on this machine. It is never stored, so it is empty in a stored request.
+    pub measurements: String,
+}
+
+impl Entries {
+    /// Reads a stored [`record`](Self::record).
+    pub(crate) fn from_record(record: String) -> serde_json::Result<Self> {
+        #[derive(serde::Deserialize)]
+        struct Record {
+            command: String,
+        }
+
+        let Record { command } = serde_json::from_str(&record)?;
+        Ok(Self {
+            command,
+            record,
+            measurements: String::new(),
+        })
+    }
+}
+
+/// The steps of a run with [`Entries`].
+pub trait EntrySupport: Sync {
+    /// Adds the entries to a manifest. `data` holds the request's `--data` options.
+    fn enter(
+        &self,
+        entries: &Entries,
+        manifest: &mut Manifest,
+        size: Size,
+        data: &[String],
+    ) -> Result<()>;
+
+    /// Sets the time estimates of the entries' cells.
+    fn estimate(&self, entries: &Entries, manifest: &Manifest, plan: &mut Plan<'_>) -> Result<()>;
+
+    /// Returns the inputs that a report records for the entries.
+    fn inputs(&self, entries: &Entries) -> Result<EntryInputs>;
+
+    /// Starts the entries of a stored request again, in another process. They end when the result is dropped.
+    /// `generated` is the request's generated manifest, in which earlier releases listed them.
+    fn restart(&self, entries: Option<&Entries>, generated: Option<&str>) -> Result<Box<dyn Any>>;
+}
+
+/// The inputs of a report that come from its [`Entries`].
+#[derive(Debug, Default)]
+pub struct EntryInputs {
+    /// The options that can change results, each with its value.
+    pub options: Vec<String>,
+    /// The fingerprint of each entry, by name.
+    pub fingerprints: BTreeMap<String, String>,
+    /// The digest of each file, by path.
+    pub files: BTreeMap<String, String>,
+}
+
+/// What a plug-in adds to the [`Regressions`](crate::Regressions) of two reports.
+#[derive(Debug, Default)]
+pub struct PairCheck {
+    /// One sentence for each regression.
+    pub found: Vec<String>,
+    /// The number of results that both reports have.
+    pub compared: usize,
+    /// One sentence for each comparison that could not have found a regression.
+    pub undecided: Vec<String>,
+    /// The claims whose verdicts are not compared, because this check replaces them.
+    pub replaced_claims: Vec<String>,
+}
+
+/// Returns the plug-in's table in the text of a manifest.
+pub(super) fn declared_table(text: &str) -> Option<&'static str> {
+    if manifest::declares_race(text) {
+        return Some("race");
+    }
+    (text.contains("study") && manifest::study(text).is_some()).then_some("study")
+}
+
+/// Returns the plug-in's table in a manifest.
+pub(super) fn parsed_table(manifest: &Manifest) -> Option<&'static str> {
+    let race = manifest.race().map(|_| "race");
+    race.or(manifest.study().map(|_| "study"))
+}
+
+/// Returns the plug-in of a table.
+pub(super) fn find(plugins: &[&'static dyn Plugin], key: &str) -> Option<&'static dyn Plugin> {
+    plugins.iter().copied().find(|plugin| plugin.key() == key)
+}

@@ -1,0 +1,101 @@
+//! Joins studies (`docs/studies.md`) to a project and to the command line.
+
+mod earlier;
+mod new;
+mod runs;
+mod summary;
+
+use std::path::Path;
+
+use anyhow::{Context as _, Result};
+use harness_commands::plugin::{CommandPlugin, PluginCommand, Session, Status, SummaryParts};
+use harness_core::manifest::{Worker, study};
+use harness_core::{Paper, RunTable, Size};
+use harness_project::plugin::{OpenedSource, Plugin};
+use harness_project::{LoadedPaper, PaperRun, ParsedRequest, Project};
+use harness_report::{ReportError, ReportKind};
+use harness_scheduler::Work;
+use harness_study_report::StudyReport;
+
+pub use self::runs::runs_table;
+
+/// The plug-in of `[study]`.
+#[derive(Clone, Copy, Debug)]
+pub struct Studies;
+
+impl Plugin for Studies {
+    fn key(&self) -> &'static str {
+        "study"
+    }
+
+    fn report(&self) -> &'static dyn ReportKind {
+        &StudyReport
+    }
+
+    fn open_source(
+        &self,
+        paper: &Paper,
+        folder: &Path,
+        worker: &Worker,
+        is_output: &dyn Fn(&Path) -> bool,
+    ) -> Option<OpenedSource> {
+        let study = study(paper.manifest)?;
+        Some(harness_study::open(
+            paper.slug, folder, worker, study, is_output,
+        ))
+    }
+
+    fn write_tables(
+        &self,
+        project: &Project,
+        work: &Work<'_>,
+        runs: &RunTable,
+        folder: &Path,
+    ) -> Result<(), ReportError> {
+        runs::write_runs(project, work, runs, folder)
+    }
+
+    fn recover_runs(
+        &self,
+        project: &Project,
+        paper: &LoadedPaper,
+        size: Size,
+        work: &Work<'_>,
+    ) -> Result<Option<RunTable>> {
+        earlier::earlier_readings(project, paper, size, work)
+    }
+
+    fn count_saved_runs(&self, store: &Path) -> usize {
+        harness_study::count_outputs(store)
+    }
+
+    fn remove_saved_runs(&self, store: &Path, is_chosen: &dyn Fn(&str) -> bool) -> Result<()> {
+        harness_study::remove_outputs(store, is_chosen)
+            .context("cannot remove the output of scripts")
+    }
+}
+
+impl CommandPlugin for Studies {
+    fn run(&self, session: &Session, command: PluginCommand<'_>) -> Option<Result<Status>> {
+        match command {
+            PluginCommand::NewStudy(arguments) => Some(new::new(session, arguments)),
+            _ => None,
+        }
+    }
+
+    fn summarise(
+        &self,
+        project: &Project,
+        request: &ParsedRequest,
+        paper: &PaperRun,
+    ) -> SummaryParts {
+        let results = paper.results();
+        let table = runs_table(project, request, paper.paper.slug);
+        SummaryParts {
+            replacement: None,
+            results: summary::lines(&results),
+            notes: summary::notes(paper, &results),
+            paths: Vec::from_iter(table.map(|file| format!("Every run: {}", file.display()))),
+        }
+    }
+}

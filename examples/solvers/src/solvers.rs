@@ -103,7 +103,7 @@ pub fn svrg(f: &mut Oracle<'_>, alpha: f64) -> Step {
     })
 }
 
-/// The number of pairs that L-BFGS keeps, which is SciPy's default.
+/// The number of pairs that L-BFGS keeps, as in `scipy.optimize`.
 const MEMORY: usize = 10;
 
 /// A step s of L-BFGS, the change y of the gradient, and ρ = 1/sᵀy.

@@ -37,7 +37,7 @@ use self::environment::Environment;
 use self::first::FirstRun;
 use super::failure::Failure;
 use super::log::Patterns;
-use super::reading::Reading;
+use super::reading::{Reader, Reading};
 use super::run_folder::{Call, OUTPUTS, RunFolder, Stop, lock};
 use super::workspace::{Inputs, Listing, Provided, content, entries, is_code};
 
@@ -421,7 +421,7 @@ impl Script {
     /// Returns what a crashed run had reported, followed by NaN.
     fn as_diverged(&self, run: &RunFolder, call: &Call, cause: &str) -> (Reading, Outcome) {
         let partial = run.record().and_then(|record| {
-            self.read_with(run, &record, call, |it| it.read_partial())
+            self.read_with(run, &record, call, Reader::read_partial)
                 .ok()
         });
         let mut reading = partial.unwrap_or_default();

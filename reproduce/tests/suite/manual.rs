@@ -27,6 +27,7 @@ const SKIPPED: &[(&str, &str)] = &[
     ("pip install", "installs packages; `.ci/install` does that"),
     ("just reproduce new", "needs a clone; see `.ci/new`"),
     ("just reproduce my-paper", "needs a build; see `.ci/new`"),
+    ("just reproduce my-solvers", "needs a clone and a build"),
     ("just bench", "needs a clone and a build"),
     ("cargo test", "runs this test"),
     ("just test", "runs this test"),

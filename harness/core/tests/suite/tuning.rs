@@ -208,13 +208,13 @@ fn a_method_without_the_tuned_axis_runs_once_and_has_no_pilots() {
     let cases = r#"axes = { steps = 2 }
 cases = [{ method = "a", lr = [1, 2, 3] }, { method = "b" }]
 # "#;
-    let make = |cell: &Cell| match cell.axes.get("lr") {
-        Some(_) => valley(cell),
-        None => {
-            let (outcome, mut records) = curves(&[1, 2], &[("loss", &|_| 4.0)]);
-            records.scalars.insert("used".into(), 8.0);
-            (outcome, records)
+    let make = |cell: &Cell| {
+        if cell.axes.get("lr").is_some() {
+            return valley(cell);
         }
+        let (outcome, mut records) = curves(&[1, 2], &[("loss", &|_| 4.0)]);
+        records.scalars.insert("used".into(), 8.0);
+        (outcome, records)
     };
     let text = edited(&[("axes = ", cases), (TEST, &RATIO.replace("loss", "used"))]);
     assert_reads(&text, make, &[0.25]);

@@ -168,7 +168,8 @@ impl Ledger {
         });
 
         let new = observed.of("made").chain(observed.of("ensured"));
-        for path in Vec::from_iter(new.chain(changed).cloned()) {
+        let written: Vec<_> = new.chain(changed).cloned().collect();
+        for path in written {
             if self.outputs.insert(path.clone()) {
                 self.record(Kind::File, &name_from(&self.root, &path), "");
                 for folder in path.ancestors() {

@@ -272,7 +272,7 @@ impl Script {
             copy: &copy,
             directory: &listing.directory(&copy),
             shared: &shared,
-            in_place: &Vec::from_iter(listing.in_place.iter().filter_map(real)),
+            in_place: &listing.in_place.iter().filter_map(real).collect::<Vec<_>>(),
             began,
         };
         Observer::isolated(run.0.join("observer"), &isolation)

@@ -18,16 +18,16 @@ impl Script {
         record: &RunRecord,
         call: &Call,
     ) -> Result<Reading, Failure> {
-        self.read_with(run, record, call, |reader| reader.read())
+        self.read_with(run, record, call, Reader::read)
     }
 
     /// Reads a saved run in the given way, and adds the notes of its record.
-    pub(super) fn read_with(
-        &self,
-        run: &RunFolder,
-        record: &RunRecord,
-        call: &Call,
-        read: impl FnOnce(&Reader<'_>) -> Result<Reading, Failure>,
+    pub(super) fn read_with<'a>(
+        &'a self,
+        run: &'a RunFolder,
+        record: &'a RunRecord,
+        call: &'a Call,
+        read: impl FnOnce(&Reader<'a>) -> Result<Reading, Failure>,
     ) -> Result<Reading, Failure> {
         let reader = Reader {
             study: &self.study,

@@ -33,5 +33,8 @@ fn after_steps(iterates: impl Iterator<Item = Col<f64>>, p: usize, steps: u64) -
 
 /// Adapts a gradient on slices to column vectors.
 fn on_columns(g: impl Fn(&[f64]) -> Vec<f64>) -> impl Fn(&Col<f64>) -> Col<f64> {
-    move |z| g(&Vec::from_iter(z.iter().copied())).into_iter().collect()
+    move |z| {
+        let entries: Vec<f64> = z.iter().copied().collect();
+        g(&entries).into_iter().collect()
+    }
 }

@@ -261,7 +261,7 @@ fn a_guessed_encoding_is_named() {
 
 #[test]
 fn new_takes_no_list_of_results_for_an_axis() {
-    let long = format!("\"{:?}\"", Vec::from_iter(0..200));
+    let long = format!("\"{:?}\"", (0..200).collect::<Vec<_>>());
     for (list, is_axis) in [
         (&*long, false),
         ("\"[0~, 1~]\"", false),

@@ -37,10 +37,7 @@ fn runs_that_any_column_sets_apart_do_not_decide_a_claim() {
             .expect("a remedy");
         let first = first.split('`').next().expect("a key");
         let settled = judged(&folder, &format!("{SEEDED}\n{first}"));
-        assert_contains(
-            &settled,
-            &["C1 not reproduced", "missing 12 of 16 runs"],
-        );
+        assert_contains(&settled, &["C1 not reproduced", "missing 12 of 16 runs"]);
         let ignoring = format!("{SEEDED}\n{}", suggested(&message, "ignore"));
         assert_contains(&judged(&folder, &ignoring), &["C1 reproduced"]);
     }

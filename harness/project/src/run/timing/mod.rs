@@ -212,8 +212,8 @@ fn describe_misuse(
             let mut remedy = format!("put the method's set-up and steps in {mark}");
             if is_worker {
                 let call = project.call();
-                remedy += &format!(
-                    ". If your worker.py has no `timed`, replace it by the one that `{call} new starter --python` writes"
+                remedy = format!(
+                    "{remedy}. If your worker.py has no `timed`, replace it by the one that `{call} new starter --python` writes"
                 );
             }
             let experiments = selection

@@ -1,6 +1,7 @@
 //! Tests that a worker's cached results are not used once its behaviour has changed.
 
 use std::fs;
+use std::os::unix::fs::symlink;
 
 use crate::own_programs::{Folder, MANIFEST};
 use crate::world::json;
@@ -156,6 +157,23 @@ fn a_worker_that_cannot_be_checked_runs_again_after_a_change_outside_its_folder(
         let (ran, errors) = run(&folder, "", &[]);
         assert!(ran == Some(12) && errors.contains(CHANGED), "{errors}");
         assert_eq!(run(&folder, "", &[]).0, Some(0), "{name}");
+    }
+}
+
+#[test]
+#[ignore = "needs Python"]
+fn a_link_that_leads_to_another_folder_reruns_the_cells() {
+    let folder = paper(&format!("{CLOCK} + len(open('../latest/table').read())"));
+    let link = folder.path().with_file_name("latest");
+    let ran_with = |version: &str| {
+        drop(fs::remove_file(&link));
+        symlink(version, &link).expect("a new link");
+        run(&folder, "", &[]).0
+    };
+    for version in ["first", "second"] {
+        fs::create_dir(link.with_file_name(version)).expect("a new folder");
+        folder.write(&format!("../{version}/table"), version);
+        assert_eq!([ran_with(version), ran_with(version)], [Some(12), Some(0)]);
     }
 }
 

@@ -109,6 +109,7 @@ class Observer:
         self.pid = os.getpid()
         self.reported: dict[str, set[str]] = {}
         self.real_folders: dict[str, str] = {}
+        self.followed: set[str] = set()
         self.authors: dict[str, int] = {}
         self.listed_variables: dict[object, Any] = {}
         # The paths that packages have looked for, as some do before they save a file.
@@ -223,7 +224,10 @@ class Observer:
             return
         kind = "module" if name.endswith((".py", ".pyc", ".so")) else "data"
         path = self.locate(name)
-        if not path or path.startswith(self.store) or path in self.reported.get(kind, ()):
+        if not path or path.startswith(self.store):
+            return
+        self.follow_links(os.path.dirname(name), path)
+        if path in self.reported.get(kind, ()):
             return
         if kind == "data" and self.is_full(kind):
             self.report("truncated", "")
@@ -232,6 +236,18 @@ class Observer:
         elif os.path.isfile(path):
             status = os.stat(path)
             self.report(kind, path, f"{status.st_size} bytes at {status.st_mtime_ns}")
+
+    def follow_links(self, folder: str, file: str) -> None:
+        """Reports the links on the way to a file's folder, such as `latest`, which may later lead to other files."""
+        folder = folder if folder.startswith("/") else os.path.join(os.getcwd(), folder)
+        while folder not in self.followed:
+            self.followed.add(folder)
+            link = self.locate(folder) if os.path.islink(folder) else ""
+            # A newer link may be the program's own output. One that leads to the project differs between machines.
+            is_input = link and os.lstat(link).st_mtime_ns <= self.began and not self.root.startswith(folders([link]))
+            if is_input and not link.startswith(self.store) and not self.is_background(file):
+                self.report("link", link)
+            folder = os.path.dirname(folder)
 
     def look(self, path: "Any", *_: object, kind: str = "looked", **__: object) -> None:
         """Reports a path that is looked for. What a package looks for elsewhere differs between machines."""
@@ -325,7 +341,7 @@ class Observer:
                 self.report("made", path)
             self.report("writable", path)
         if not flags & (os.O_WRONLY | os.O_TRUNC) and path not in self.reported.get("made", ()):
-            self.read(path)
+            self.read(name)
 
     def is_made(self, path: str) -> bool:
         """Returns whether any run has made a file."""

@@ -5,8 +5,10 @@ use std::fs::{File, Metadata};
 use std::path::{Path, PathBuf};
 use std::time::UNIX_EPOCH;
 
-use crate::names::names;
+use crate::names::{name_from, names};
 
+/// The start of the fingerprint of a link.
+pub const LINK: &str = "link ";
 /// The start of the fingerprint of a variable.
 const VARIABLE: &str = "variable ";
 
@@ -32,6 +34,14 @@ pub fn content(path: &Path) -> String {
         return of_names(names(path));
     }
     hasher.finalize().to_hex()[..32].to_owned()
+}
+
+/// Fingerprints a link by where it finally leads from its own folder.
+pub fn link(path: &Path) -> String {
+    let real = |path: &Path| path.canonicalize().unwrap_or_default();
+    let target = name_from(&real(path.parent().unwrap_or(path)), &real(path));
+    let digest = blake3::hash(target.as_os_str().as_encoded_bytes());
+    format!("{LINK}{}", &digest.to_hex()[..32])
 }
 
 /// Fingerprints the names in a folder.

@@ -11,7 +11,7 @@ use std::os::unix::ffi::OsStrExt as _;
 use std::os::unix::fs::MetadataExt as _;
 use std::path::{Path, PathBuf};
 
-use crate::fingerprint::{content, of_names, stamp, stamp_of, variable};
+use crate::fingerprint::{content, link, of_names, stamp, stamp_of, variable};
 use crate::names::{name_from, names};
 use crate::observed::Observed;
 
@@ -25,6 +25,7 @@ enum Kind {
     File = b'f',
     Presence = b'p',
     Listing = b'l',
+    Link = b's',
     Variable = b'v',
     Package = b'i',
     PackageVariable = b'e',
@@ -33,10 +34,11 @@ enum Kind {
 }
 
 impl Kind {
-    const ALL: [Self; 7] = [
+    const ALL: [Self; 8] = [
         Self::File,
         Self::Presence,
         Self::Listing,
+        Self::Link,
         Self::Variable,
         Self::Package,
         Self::PackageVariable,
@@ -140,6 +142,7 @@ impl Ledger {
             ("looked", Kind::Presence),
             ("sought", Kind::Presence),
             ("listed", Kind::Listing),
+            ("link", Kind::Link),
             ("package", Kind::Package),
         ] {
             for path in observed.of(event) {
@@ -222,6 +225,7 @@ impl Ledger {
                 of_names(names)
             }
             Kind::Variable | Kind::PackageVariable => variable(&name.to_string_lossy()).1,
+            Kind::Link => link(&path),
             Kind::Package => stamp(&path),
             Kind::Gap => String::new(),
         }
@@ -261,7 +265,8 @@ impl Ledger {
 
     /// Names the files and folders that have changed, appeared or gone, for a message.
     pub fn changed_files(&self, is_output: IsOutput<'_>) -> BTreeSet<String> {
-        self.describe(&[Kind::File, Kind::Presence, Kind::Listing], is_output)
+        let kinds = [Kind::File, Kind::Presence, Kind::Listing, Kind::Link];
+        self.describe(&kinds, is_output)
     }
 
     /// Names the changed variables that the user's own code reads.

@@ -88,7 +88,7 @@ impl Observed {
     /// Forgets that the covered paths were read or looked for.
     pub fn forget(&mut self, is_covered: impl Fn(&Path) -> bool) {
         self.reads.retain(|(file, _)| !is_covered(file));
-        for kind in ["looked", "absent", "sought", "listed"] {
+        for kind in ["looked", "absent", "sought", "listed", "link"] {
             if let Some(paths) = self.events.get_mut(kind) {
                 paths.retain(|path| !is_covered(path));
             }

@@ -8,6 +8,7 @@ use std::sync::LazyLock;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use harness_scheduler::source::matches_pattern;
+use kit_tracker::fingerprint::link;
 use kit_tracker::{Observed, observer};
 use regex::Regex;
 
@@ -93,6 +94,9 @@ impl Script {
         let fingerprint = |name: PathBuf| (name.clone(), self.names_seen(&name, observed));
         let listed: BTreeSet<_> = names("listed").chain(listed).collect();
         inputs.extend(listed.into_iter().map(fingerprint));
+
+        let links = observed.of("link");
+        inputs.extend(links.map(|path| (listing.name_of(path), link(path))));
         (inputs, unsure.into_iter().map(fingerprint).collect())
     }
 

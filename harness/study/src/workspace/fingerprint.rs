@@ -5,7 +5,7 @@ use std::fs::Metadata;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
-use kit_tracker::fingerprint::{content, stamp, stamp_of};
+use kit_tracker::fingerprint::{LINK, content, link, stamp, stamp_of};
 use walkdir::{DirEntry, WalkDir};
 
 use super::is_environment;
@@ -77,10 +77,12 @@ pub(crate) fn is_lookup(fingerprint: &str) -> bool {
     [ABSENT, PRESENT, LEFT].contains(&fingerprint)
 }
 
-/// Returns whether a path still has its [`stamp`], its [`content`] or the fingerprint of its tree.
+/// Returns whether a path still has its [`stamp`], its [`content`] or the fingerprint of its tree or link.
 pub(crate) fn is_current(path: &Path, fingerprint: &str) -> bool {
     if fingerprint.starts_with(TREE) {
         Tree::scan(path).is_some_and(|tree| tree.fingerprint(Path::new("")) == fingerprint)
+    } else if fingerprint.starts_with(LINK) {
+        link(path) == fingerprint
     } else if fingerprint.contains(' ') {
         stamp(path) == fingerprint
     } else {

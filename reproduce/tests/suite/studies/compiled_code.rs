@@ -27,6 +27,26 @@ fn a_file_that_any_library_opens_is_an_input() {
 
 #[test]
 #[ignore = "needs Linux and Python"]
+fn a_link_on_the_way_to_a_file_is_an_input() {
+    let folder = python("import ctypes; ctypes.CDLL(None).open(os.environ['FILE'].encode(), 0)");
+    write(&folder, "../disk/first/weights", "1");
+    write(&folder, "../disk/second/weights", "2");
+    let link = folder.path().with_file_name("disk").join("latest");
+    let run = |version: &str| {
+        drop(std::fs::remove_file(&link));
+        std::os::unix::fs::symlink(version, &link).expect("a new link");
+        run_with(
+            &folder,
+            &[("FILE", &beside(&folder, "disk/latest/weights"))],
+        )
+    };
+    run("first");
+    assert_contains(&run("first"), &[ALL_CACHED]);
+    assert_contains(&run("second"), &["8 because `../disk/latest` changed"]);
+}
+
+#[test]
+#[ignore = "needs Linux and Python"]
 fn a_database_that_runs_write_is_no_reason_to_repeat_them() {
     let folder = python(
         "import sqlite3\nlog = sqlite3.connect(os.environ['FILE'], timeout=60, isolation_level=None)\n\

@@ -128,6 +128,14 @@ def test_a_rate_is_tuned_under_any_name(runtime, descent, default):
         adapt(runtime, Renamed, floor=[1e-8, 1e-6])
 
 
+def test_a_subclass_may_rename_the_rate_and_pass_on_other_keywords(runtime, descent):
+    class Renamed(descent):
+        def __init__(self, params, pace=0.1, **keywords):
+            super().__init__(params, lr=pace, **keywords)
+
+    assert end_of(runtime, Renamed, lr=0.3) == end_of(runtime, descent, lr=0.3)
+
+
 def test_the_rate_of_other_layers_follows_the_tuned_one(runtime, descent):
     class Split(descent):
         def __init__(self, params, lr=0.1, for_vectors=0.01):
@@ -266,3 +274,21 @@ COUNTING = """
 def test_the_program_shows_a_librarys_error_and_its_trials_leave_no_trace(torch, fast_start):
     assert "SparseAdam does not support dense gradients" in refusal("optimisers", "torch.optim:SparseAdam")
     assert race(write("counting.py", COUNTING), "--baselines=adam", "--set=problem=quadratic")["comparisons"]
+
+
+HIDDEN_RATE = """
+    import torch
+    class Hidden(torch.optim.Optimizer):
+        def __init__(self, params, exponent=-3):
+            super().__init__(params, {})
+            self.size = 10**exponent
+        def step(self):
+            for it in self.param_groups[0]["params"]:
+                it.data -= self.size * it.grad
+"""
+
+
+def test_a_class_whose_rate_is_not_found_races_with_a_warning(torch, fast_start):
+    entry = write("hidden.py", HIDDEN_RATE) + ":Hidden"
+    warnings = race(entry, "--baselines=adam", "--set=problem=quadratic")["warnings"]
+    assert any("No learning rate of" in warning for warning in warnings), warnings

@@ -196,6 +196,20 @@ def choose_layout(factory: ClassFactory, settings: dict[str, Any]) -> Candidate:
     raise failure(errors)
 
 
+def first_candidate(factory: ClassFactory, settings: dict[str, Any] | None) -> Candidate:
+    """Runs a class with a setting of the user's TUNE, or else with its default rate."""
+    if settings is not None or "lr" not in factory.defaults or "lr" in factory.fixed:
+        return choose_layout(factory, settings or {})
+    try:
+        return choose_layout(factory, {"lr": default_rate(factory, "lr")})
+    except Exception:
+        if "lr" in inspect.signature(factory.cls).parameters:
+            raise
+    # A subclass may pass its base class an `lr` of its own, and all other keywords.
+    del factory.defaults["lr"]
+    return choose_layout(factory, {})
+
+
 def failure(errors: dict[str, Exception]) -> Exception:
     """Returns the exception that reports a class's own errors under each layout."""
     first = errors["plain"]
@@ -270,8 +284,7 @@ def adapt_class(source: Any, tune: dict[str, Any], example: dict[str, Any]) -> d
     """Returns the variables of a class's entry. `tune` is the user's TUNE, if any, and `example` a setting from it."""
     factory = ClassFactory(source)
     check_interface(factory, list(tune))
-    has_free_lr = "lr" in factory.defaults and "lr" not in factory.fixed
-    candidate = choose_layout(factory, example if tune or not has_free_lr else {"lr": default_rate(factory, "lr")})
+    candidate = first_candidate(factory, example if tune else None)
     use = find_rates(factory, candidate)
     is_rate_free = bool(use.arguments) and use.arguments[0] not in factory.fixed
 
@@ -286,4 +299,6 @@ def adapt_class(source: Any, tune: dict[str, Any], example: dict[str, Any]) -> d
             " or fix it with `functools.partial`"
         )
     traits = {"has_open_range": not tune, "note": describe_search(factory, search, use)}
+    # Only a method whose steps grow by themselves is known to need no rate.
+    traits["is_rate_unknown"] = not tune and not use.arguments and not candidate.adapts_steps()
     return {"optimizer": factory, "TUNE": search, "__traits__": traits, "__closure_use__": candidate.closure_use}

@@ -69,6 +69,8 @@ pub struct Traits {
     pub is_workload: bool,
     /// Whether the step size's range only marks where a narrowing search starts and ends.
     pub has_open_range: bool,
+    /// Whether it is a class in whose arguments the trials found no learning rate, although it may have one.
+    pub is_rate_unknown: bool,
     /// A remark for the report, such as which settings of a class are tuned; may be empty.
     pub note: String,
     /// The SHA-256 digests of its local modules, by path. A workload that loads the entry checks them.

@@ -163,6 +163,15 @@ impl<'a> Prober<'a> {
             _ => FRAMES_ON_WORKLOAD,
         };
 
+        let named = methods.iter().zip(&entrants.methods);
+        let untuned = named.filter(|(entry, _)| entry.traits().is_rate_unknown);
+        for name in Vec::from_iter(untuned.map(|(_, entrant)| entrant.name.clone())) {
+            let warning = format!(
+                "No learning rate of {name} is tuned, because no argument scales its steps. If it has one, make that an argument."
+            );
+            warn(self.project, entrants, warning);
+        }
+
         for (entry, entrant) in methods.iter_mut().zip(&mut entrants.methods) {
             let Some(cell) = self.cell(entry.id()) else {
                 return usage_error(format!(

@@ -7,6 +7,7 @@ use std::path::Path;
 use std::process::Stdio;
 use std::time::{Duration, UNIX_EPOCH};
 
+use harness_core::manifest::Study;
 use harness_scheduler::source::now;
 use kit_process::{Group, cannot_start, prepared};
 use kit_tracker::observer::Isolation;
@@ -212,7 +213,8 @@ impl Script {
             return Ok(None);
         }
         if let Some(file) = observed.of("refused").next() {
-            return Err(self.with_details(refused(file, &self.listing.root), run, call));
+            let failure = refused(&self.study, &relative(file, &self.listing.root));
+            return Err(self.with_details(failure, run, call));
         }
         let Some((mut inputs, mut notes)) = outside? else {
             callbacks.progress.notice(&restart_notice(suspects));
@@ -394,10 +396,10 @@ pub(super) fn relative(file: &Path, root: &Path) -> String {
     String::new()
 }
 
-fn refused(file: &Path, root: &Path) -> Failure {
-    let name = relative(file, root);
+fn refused(study: &Study, name: &str) -> Failure {
     Failure::fatal(format!(
         "the script tried to overwrite or delete your file `{name}`, and was stopped; let it write under `{{out}}` \
-         instead of an absolute path, or allow it with `shared = [{name:?}]` in [study], which also takes a folder"
+         instead of an absolute path, or {} to allow it; that key also takes a folder",
+        study.how_to_share(name)
     ))
 }

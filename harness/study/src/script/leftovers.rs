@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 use std::fs;
 use std::path::{Path, PathBuf};
 
+use harness_core::manifest::Study;
 use harness_scheduler::source::matches_pattern;
 
 use super::{Callbacks, Script};
@@ -128,7 +129,8 @@ impl Script {
         match names.find(is_leftover).map(|name| name.to_string_lossy()) {
             Some(name) => Err(Failure::fatal(format!(
                 "the script read `{name}`, so every run may resume from it; move it away if an earlier run left it, \
-                 or declare it as an input with `sources = [{name:?}]` in [study]"
+                 or {} if it is an input",
+                Study::how_to_add_source(&self.worker.sources, &name)
             ))),
             None => Ok(()),
         }

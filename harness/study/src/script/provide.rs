@@ -80,8 +80,9 @@ impl Script {
         let folder = relative(module.parent().unwrap_or(module), root);
         Err(Failure::fatal(format!(
             "the script imports `{}`, which runs cannot get a copy of, so it could overwrite your files; set `folder` to \
-             a folder that holds it, or accept that with `shared = [{folder:?}]` in [study]",
-            relative(module, root)
+             a folder that holds it, or {} to accept that",
+            relative(module, root),
+            self.study.how_to_share(&folder)
         )))
     }
 

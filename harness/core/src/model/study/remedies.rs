@@ -26,6 +26,16 @@ impl Study {
         how_to_list("ignore", &self.ignore, &[column])
     }
 
+    /// Says how to add a path to `shared`.
+    pub fn how_to_share(&self, path: &str) -> String {
+        how_to_list("shared", &self.shared, &[path])
+    }
+
+    /// Says how to add a path to the `present` entries of `sources`.
+    pub fn how_to_add_source(present: &[String], path: &str) -> String {
+        how_to_list("sources", present, &[path])
+    }
+
     /// Says how to add words to `finished`.
     pub fn how_to_call_finished(&self, words: &[&str]) -> String {
         how_to_list("finished", &self.finished, words)

@@ -4,6 +4,7 @@ use harness_core::Value;
 use harness_core::manifest::{Flag, FlagKind, Study};
 
 use crate::columns::number;
+use crate::counters::{is_counter, step_rank};
 use crate::names::{Convention, Name, is_in};
 
 // The states of Weights & Biases, MLflow, Optuna, Ray Tune, Slurm and solvers, in the form of `Study::name_of`.
@@ -191,10 +192,11 @@ pub(crate) fn is_measurement(cell: &str) -> bool {
     has_fraction(cell) || cell.contains(',') && has_fraction(&cell.replacen(',', ".", 1))
 }
 
-/// Returns whether a column's name says that its numbers only count or identify, as those of steps and seeds do.
+/// Returns whether a column has a usual name of steps, seeds or folds, whose numbers only count or identify. A name
+/// such as `hit_iter` or `nan_steps` may mark failed runs.
 pub(crate) fn is_index(column: &str) -> bool {
     let name = Name::new(column.rsplit('.').next().unwrap_or(column));
-    name.is_step() || name.is_seed() || name.is_fold() || crate::counters::is_counter(column)
+    name.is_seed() || name.is_fold() || step_rank(column).is_some() || is_counter(column)
 }
 
 #[cfg(test)]

@@ -20,6 +20,7 @@ fn solvers(column: &str, [good, bad, worse]: [&str; 3]) -> Folder {
 fn runs_that_any_column_sets_apart_do_not_decide_a_claim() {
     for (column, words) in [
         ("ierr", ["0", "3", "3"]),
+        ("nan_steps", ["0", "1", "2"]),
         ("hit_wall", ["False", "True", "True"]),
         ("error", ["", "singular matrix", "no descent at step S"]),
         ("notes", ["", "see /home/me/S.log", "see /home/me/1S.log"]),

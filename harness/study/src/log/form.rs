@@ -97,7 +97,10 @@ impl<'a> Form<'a> {
             return None;
         }
 
-        let mut labels = fields(line).filter(|it| *it == label && mark_after(line, it) == mark);
+        // Fortran fills a number's whole width with stars, so they may touch the label.
+        let mut labels = fields(line)
+            .map(|field| field.trim_end_matches('*'))
+            .filter(|it| *it == label && mark_after(line, it) == mark);
         labels.find_map(|field| {
             let (start, rest) = line.split_at(offset(line, field) + label.len());
             let word = self.value_in(line, rest, mark.is_some())?;

@@ -406,6 +406,7 @@ fn a_last_line_without_a_readable_value_is_found_whatever_it_says() {
     for (pattern, log, word) in [
         ("", "loss: tensor(0.5);loss: not a number", "not"),
         ("", "ep 1 loss = 0.5;ep 2 loss =", "loss"),
+        ("", "it 1 loss  0.50;it 2 loss******", "******"),
         (
             "",
             "ep 0 loss: n/a;ep 1 loss: 0.5;ep 2 loss: 0.4;ep 3 loss: n/a",
@@ -469,12 +470,17 @@ fn only_a_traceback_after_which_nothing_went_on_ends_a_run() {
         "ERROR: LoadError: DomainError\nStacktrace:\n [1] top-level scope\ndone\n",
         "Error in solve(a): singular\nExecution halted\n",
         "run.sh: line 2: 81 Segmentation fault ./solve\n",
+        "run.sh: line 2:    81 Killed     ./solve\nfinished\n",
+        "terminate called after throwing an instance of 'std::bad_alloc'\nAborted\n",
+        "panic: singular\n\ngoroutine 1 [running]:\nmain.main()\n\t/a.go:3\nexit status 2\n",
+        &python.replace("  File", "  File \"<string>\", line 1\n  File"),
     ] {
         assert!(has_crashed(end, true) && has_crashed(end, false), "{end}");
     }
     for end in [
         "Set HYDRA_FULL_ERROR=1 for a complete stack trace.\n",
         &format!("{python}loss 1\n"),
+        &python.replace("t.py", "<string>"),
         &format!("Exception ignored in: <function Loader.__del__>\n{python}{chained}{python}"),
     ] {
         assert!(!has_crashed(end, true) && !has_crashed(end, false), "{end}");

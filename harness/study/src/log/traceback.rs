@@ -1,4 +1,5 @@
-//! Finds the error with which a program ended, in its log.
+//! Finds the error with which a program ended, in its log. The tracker knows the exit status of a Python process, but
+//! not that of other programs, nor an error that a script has caught and printed before giving up.
 
 use std::sync::LazyLock;
 
@@ -7,8 +8,10 @@ use regex::Regex;
 /// The heading of a stack trace, or the line that a runtime or a shell prints instead of one.
 static HEADING: LazyLock<Regex> = LazyLock::new(|| {
     let heading = r"Traceback \(most recent call last\)|(?i-u:traceback|backtrace|stack ?trace)[a-z ]*:[ \t]*$";
-    let last_words = r#"^Execution halted|^Exception in thread "main"|^thread '.*panicked at|^Killed$|Segmentation fault|\(core dumped\)"#;
-    Regex::new(&format!("(?mR){heading}|{last_words}")).expect("the expression is valid")
+    let runtimes = r#"^Execution halted|^Exception in thread "main"|^thread '.*panicked at|^terminate called|^goroutine [0-9]+ \[|^Node\.js v[0-9.]+$"#;
+    let shells =
+        r"^Killed$|: line [0-9]+: +[0-9]+ (?:Killed|Aborted)|Segmentation fault|\(core dumped\)";
+    Regex::new(&format!("(?mR){heading}|{runtimes}|{shells}")).expect("the expression is valid")
 });
 /// The words with which Python introduces an error that does not end the program.
 const SURVIVED: [&str; 4] = [
@@ -19,6 +22,14 @@ const SURVIVED: [&str; 4] = [
 ];
 /// The words with which Python joins two tracebacks of one error.
 const CHAINED: &str = "above exception";
+
+/// Returns whether a traceback has only the frame of a `python -c` probe. The tracker decides whether those count.
+fn is_probe(traceback: &str) -> bool {
+    let lines = traceback.lines().skip(1);
+    let frames = lines.take_while(|line| line.starts_with(' '));
+    let mut files = frames.filter(|line| line.starts_with("  File "));
+    files.next().is_some_and(|it| it.contains("\"<string>\"")) && files.next().is_none()
+}
 
 /// Returns the text after the last traceback that may have ended the program; `None` if there is none.
 pub(super) fn text_after_last(log: &str) -> Option<&str> {
@@ -36,7 +47,7 @@ pub(super) fn text_after_last(log: &str) -> Option<&str> {
         if !previous.contains(CHAINED) {
             is_survived = SURVIVED.iter().any(|words| previous.contains(words));
         }
-        if !is_survived {
+        if !is_survived && !is_probe(&log[start..]) {
             last = Some((start, heading));
         }
     }

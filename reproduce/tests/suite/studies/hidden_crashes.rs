@@ -1,7 +1,8 @@
 //! A run has failed if its Python process has, whatever its wrapper's exit status.
 
-use super::first_run::errors;
+use super::first_run::{add_keys, errors};
 use super::isolation::python;
+use super::remedies::suggested;
 use super::{assert_contains, edit, page};
 use crate::own_programs::Folder;
 
@@ -52,4 +53,21 @@ fn probes_helpers_and_handled_errors_are_no_failures() {
     ] {
         assert_contains(&page(&wrapped(statement, wrapper)), &["hold? Yes"]);
     }
+}
+
+#[test]
+#[ignore = "needs Python"]
+fn the_log_adds_only_the_failures_that_no_exit_status_shows() {
+    let wrapper = "exec 2>&1\npython3 train.py $1; python3 -c 'import absent'; echo finished";
+    assert_contains(&page(&wrapped("pass", wrapper)), &["hold? Yes"]);
+
+    let caught = "exec('import traceback\\ntry: os.makedirs(str())\\nexcept Exception: traceback.print_exc()'); sys.exit()";
+    let folder = wrapped(caught, wrapper);
+    add_keys(&folder, suggested(&errors(&folder), "finished"));
+    assert_contains(&page(&folder), &["hold? Yes"]);
+
+    // That key cannot overrule an exit status, so it is not offered.
+    let messages = errors(&wrapped("1 / 0", wrapper));
+    assert_contains(&messages, &["status 1"]);
+    assert!(!messages.contains("finished = "), "{messages}");
 }

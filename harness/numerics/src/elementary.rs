@@ -13,9 +13,7 @@
     reason = "must be inlined into loops that are compiled for wider vectors"
 )]
 
-use pulp::Arch;
-
-use crate::kernels::vectorised_call;
+use crate::kernels::widest_call;
 
 /// 1.5 · 2⁵². Adding it rounds to an integer, which ends up in the low bits of the mantissa.
 const ROUNDER: f64 = 6_755_399_441_055_744.0;
@@ -228,7 +226,7 @@ pub(crate) fn in_stages<T: Copy + Default>(
 ) {
     const BLOCK: usize = 160;
     const MIN_LENGTH: usize = 64;
-    vectorised_call(
+    widest_call(
         #[inline(always)]
         || {
             if values.len() < MIN_LENGTH {
@@ -262,17 +260,14 @@ macro_rules! slice_form {
     ($(#[$doc:meta])* $name:ident = $function:path) => {
         $(#[$doc])*
         pub fn $name(values: &mut [f64]) {
-            struct Apply<'a>(&'a mut [f64]);
-            impl pulp::NullaryFnOnce for Apply<'_> {
-                type Output = ();
+            widest_call(
                 #[inline(always)]
-                fn call(self) {
-                    for value in self.0 {
+                || {
+                    for value in &mut *values {
                         *value = $function(*value);
                     }
-                }
-            }
-            Arch::new().dispatch(Apply(values));
+                },
+            );
         }
     };
 }

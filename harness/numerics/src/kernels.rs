@@ -7,6 +7,8 @@
 //! Use the functions in [`inlined`] inside loops that [`vectorised`] already compiles for wide
 //! SIMD. The other functions select the SIMD width on each call.
 
+use multiversion::multiversion;
+use multiversion::target::match_target;
 use pulp::Arch;
 /// A computation that is compiled once per SIMD width. Mark its `call` method `#[inline(always)]`.
 /// For a closure, use [`vectorised_call`].
@@ -18,7 +20,7 @@ const LANES: usize = 8;
 /// Number of matrix rows processed together.
 const ROWS: usize = 4;
 
-/// Runs `code` compiled for the widest SIMD of this CPU. Everything it calls must be inlined.
+/// Runs `code` compiled for this CPU's SIMD, up to AVX2. Everything it calls must be inlined.
 #[inline]
 pub fn vectorised<R>(code: impl Code<Output = R>) -> R {
     Arch::new().dispatch(code)
@@ -46,6 +48,22 @@ pub fn vectorised_call<R>(code: impl FnMut() -> R) -> R {
     }
 
     vectorised(ByReference(code))
+}
+
+/// Like [`vectorised_call`], but uses AVX-512 if the processor has it. The code is compiled once more.
+///
+/// pulp's feature for AVX-512 would also widen every loop of faer. The target names the five extensions that every
+/// server processor with AVX-512 has had since Skylake.
+#[inline]
+#[multiversion(targets("x86_64+avx512f+avx512bw+avx512cd+avx512dq+avx512vl+bmi1+bmi2"))]
+pub fn widest_call<R, F: FnMut() -> R>(code: F) -> R {
+    match_target! {
+        "x86_64+avx512f" => {
+            let mut code = code;
+            code()
+        },
+        _ => vectorised_call(code),
+    }
 }
 
 /// Starts loading `values` into the cache, for code that will soon need them. It changes no result, and

@@ -3,8 +3,9 @@
 //! Tiles of the result stay in registers during the inner loop. Each entry is accumulated
 //! separately and in the same order, so the result does not depend on tile size or SIMD width.
 
+pub(crate) mod dispatch;
 mod strips;
-pub(crate) mod tiles;
+mod tiles;
 
 use crate::real::Real;
 

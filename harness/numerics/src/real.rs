@@ -9,8 +9,8 @@ use std::fmt::Debug;
 use std::ops::{Add, AddAssign, Div, Mul, MulAssign, Neg, Sub, SubAssign};
 
 use crate::elementary;
-use crate::kernels::vectorised_call;
-use crate::products::{View, tiles};
+use crate::kernels::widest_call;
+use crate::products::{View, dispatch};
 
 /// `f32` or `f64`, with arithmetic and elementary functions that give the same bits in every loop
 /// and on every CPU.
@@ -72,7 +72,7 @@ pub trait Real:
 
     /// Applies [`Real::tanh`] elementwise, using the widest SIMD available.
     fn tanh_in_place(values: &mut [Self]) {
-        vectorised_call(
+        widest_call(
             #[inline(always)]
             || {
                 for value in &mut *values {
@@ -84,7 +84,7 @@ pub trait Real:
 
     /// Applies [`Real::exp`] elementwise, using the widest SIMD available.
     fn exp_in_place(values: &mut [Self]) {
-        vectorised_call(
+        widest_call(
             #[inline(always)]
             || {
                 for value in &mut *values {
@@ -102,7 +102,7 @@ impl Real for f64 {
     // Not inlined, so that it is compiled here and not in every paper.
     #[inline(never)]
     fn add_product(left: View<'_, Self>, right: &[Self], columns: usize, out: &mut [Self]) {
-        tiles::add_product(left, right, columns, out);
+        dispatch::double::add_product(left, right, columns, out);
     }
 
     #[inline(always)]
@@ -152,7 +152,7 @@ impl Real for f32 {
     // Not inlined, so that it is compiled here and not in every paper.
     #[inline(never)]
     fn add_product(left: View<'_, Self>, right: &[Self], columns: usize, out: &mut [Self]) {
-        tiles::add_product(left, right, columns, out);
+        dispatch::single::add_product(left, right, columns, out);
     }
 
     #[inline(always)]

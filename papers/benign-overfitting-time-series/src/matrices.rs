@@ -10,8 +10,7 @@
 
 use std::array;
 
-use harness_numerics::kernels::{axpy, dot};
-use kit_wide::widest_call;
+use harness_numerics::kernels::{axpy, dot, widest_call};
 
 use crate::symmetric::{Band, Symmetric};
 

@@ -4,7 +4,7 @@
 
 use harness_cell::ranges::{BoundedInt, Finite, Positive};
 use harness_cell::{CellContext, CellError, CellResult, Experiment, Outcome, Setup, Shared};
-use harness_numerics::kernels::vectorised_call;
+use harness_numerics::kernels::widest_call;
 use harness_numerics::real::Real;
 use kit_nets::Targets;
 use kit_optimisers::{Adam, Betas, descend};
@@ -176,7 +176,7 @@ impl TrainingSetup {
             model.forward(&parameters, batch.inputs);
             zeros += model.zeros();
             let gradient = model.backward(batch.targets, at_zero);
-            vectorised_call(
+            widest_call(
                 #[inline(always)]
                 || {
                     if self.method == Method::Adam {

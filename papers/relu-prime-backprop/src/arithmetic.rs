@@ -6,7 +6,7 @@
     reason = "must be inlined into loops that are compiled for wider vectors"
 )]
 
-use harness_numerics::kernels::vectorised_call;
+use harness_numerics::kernels::widest_call;
 use harness_numerics::real::Real;
 use serde::Deserialize;
 
@@ -174,7 +174,7 @@ impl<T: Real> Inputs<T> {
     /// Replaces the contents with rows of the given width.
     pub fn read(&mut self, rows: &[T], width: usize) {
         self.width = width;
-        vectorised_call(
+        widest_call(
             #[inline(always)]
             || {
                 self.blocks.clear();
@@ -228,7 +228,7 @@ pub fn affine<A: Arithmetic>(
         let count = bias.len();
         let bias = zero_padded(bias);
 
-        vectorised_call(
+        widest_call(
             #[inline(always)]
             || {
                 let rows = inputs.blocks.chunks_exact(blocks);

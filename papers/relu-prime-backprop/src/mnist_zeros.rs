@@ -4,7 +4,7 @@
 
 use harness_cell::ranges::BoundedInt;
 use harness_cell::{CellContext, CellError, CellResult, Experiment, Outcome, Setup, Shared};
-use harness_numerics::kernels::vectorised_call;
+use harness_numerics::kernels::widest_call;
 use kit_layers::lanes::{Buffer, LANES, Lanes};
 use kit_layers::linear;
 use kit_vision::{Batch, Images};
@@ -112,7 +112,7 @@ struct Tally {
 impl Tally {
     /// Rounds the pre-activations, records them and applies ReLU.
     fn activate(&mut self, arithmetic: impl Arithmetic<Number = f32>, values: &mut [f32]) {
-        vectorised_call(
+        widest_call(
             #[inline(always)]
             || {
                 let mut smallest = self.smallest;
@@ -147,7 +147,7 @@ fn survey(
     let mut rounded = Buffer::new(pixels);
 
     for group in images.chunks_exact(pixels) {
-        vectorised_call(
+        widest_call(
             #[inline(always)]
             || {
                 for (out, pixel) in rounded

@@ -11,7 +11,7 @@
 use std::iter::repeat;
 use std::mem::swap;
 
-use harness_numerics::kernels::vectorised_call;
+use harness_numerics::kernels::widest_call;
 use harness_numerics::normal::normal_vector;
 use harness_numerics::real::Real;
 use kit_nets::affine::{add_bias_gradient, add_input_gradient, add_weights_gradient};
@@ -82,7 +82,7 @@ impl<A: Arithmetic> Model<A> {
 
             if let Some(z) = self.arguments.get_mut(index) {
                 if self.normalised {
-                    vectorised_call(
+                    widest_call(
                         #[inline(always)]
                         || normalise(arithmetic, z.as_chunks_mut().0, &mut self.deviations[index]),
                     );
@@ -113,7 +113,7 @@ impl<A: Arithmetic> Model<A> {
         for (index, layout) in self.shape.parameter_ranges().iter().enumerate().rev() {
             // 6: d ← g · (1 where z[l] > 0,  s where z[l] = 0,  else 0)
             if let Some(arguments) = self.arguments.get(index) {
-                vectorised_call(
+                widest_call(
                     #[inline(always)]
                     || {
                         at_zero.backward(index, arguments, upstream);
@@ -248,7 +248,7 @@ impl<T: Real> AtZero<T> {
 /// Writes `function` of each value to `out`.
 fn map_into<T: Real>(values: &[T], out: &mut Vec<T>, function: impl Fn(T) -> T) {
     out.resize(values.len(), T::ZERO);
-    vectorised_call(
+    widest_call(
         #[inline(always)]
         move || {
             for (out, value) in out.iter_mut().zip(values) {

@@ -4,7 +4,7 @@ use std::array::from_fn;
 
 use harness_cell::ranges::BoundedInt;
 use harness_cell::{AxisError, CellContext, CellResult, Experiment, Outcome};
-use harness_numerics::kernels::vectorised_call;
+use harness_numerics::kernels::widest_call;
 use harness_numerics::random::{uniform_below, unit};
 use harness_numerics::real::Real;
 use kit_nets::{Activation, Network};
@@ -84,7 +84,7 @@ impl Pixels {
         for levels in levels.chunks_mut(bytes.len() / 2) {
             let bytes = &mut bytes[..2 * levels.len()];
             rng.fill_bytes(bytes);
-            vectorised_call(
+            widest_call(
                 #[inline(always)]
                 || {
                     for (level, pair) in levels.iter_mut().zip(bytes.as_chunks().0) {
@@ -176,7 +176,7 @@ impl Survey<'_> {
 
 /// Counts the values with |z| ≤ `threshold`.
 pub(crate) fn count_small<T: Real>(values: &[T], threshold: T) -> u32 {
-    vectorised_call(
+    widest_call(
         #[inline(always)]
         || {
             let small = values.iter().map(|z| u32::from(z.abs() <= threshold));

@@ -9,7 +9,7 @@
 )]
 
 use harness_numerics::kernels::inlined::axpy;
-use kit_wide::widest_call;
+use harness_numerics::kernels::widest_call;
 use serde::Deserialize;
 
 use crate::rounding::{Grid, Rounder};

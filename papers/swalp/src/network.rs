@@ -4,10 +4,10 @@ use harness_cell::ranges::{BoundedInt, NonNegative, Positive};
 use harness_cell::{
     AxisError, CellContext, CellError, CellResult, Experiment, Outcome, Setup, Shared,
 };
+use harness_numerics::kernels::widest_call;
 use kit_nets::{Activation, Hooks, Network, Targets, Workspace};
 use kit_optimisers::{Average, Momentum, StepSizes};
 use kit_training::{Batch, Batches, Examples, digits};
-use kit_wide::widest_call;
 use rand_chacha::ChaCha8Rng;
 use serde::Deserialize;
 

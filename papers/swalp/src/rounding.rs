@@ -7,8 +7,8 @@
 
 use std::iter::repeat;
 
+use harness_numerics::kernels::widest_call;
 use harness_numerics::real::Real;
-use kit_wide::widest_call;
 use rand::Rng;
 use serde::Deserialize;
 

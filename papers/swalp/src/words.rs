@@ -50,7 +50,7 @@ impl Words {
         self.filled = count.max(MIN_BUFFER).next_multiple_of(LANES);
         self.buffer.resize(self.filled.max(self.buffer.len()), 0);
 
-        kit_wide::widest_call(
+        harness_numerics::kernels::widest_call(
             #[inline(always)]
             || {
                 for part in 0..LANES / PART {

@@ -8,7 +8,7 @@
 use std::array::from_fn;
 use std::hint::black_box;
 
-use harness_numerics::kernels::vectorised_call;
+use harness_numerics::kernels::widest_call;
 use harness_numerics::real::Real;
 
 /// Number of columns processed together.
@@ -27,7 +27,7 @@ pub(crate) fn map_in_place<T: Real, const N: usize>(
     // If a value may stay unchanged, the compiler emits masked stores, which are many times slower
     // on some CPUs. Multiplying by an opaque 1 prevents this.
     let one = black_box(T::ONE);
-    vectorised_call(
+    widest_call(
         #[inline(always)]
         || {
             let (values, others) = (&mut values[..length], others.map(|other| &other[..length]));
@@ -49,7 +49,7 @@ pub(crate) fn map_by_column<T: Real, const N: usize, const M: usize>(
     /// Rows per block, chosen to stay in the L1 cache while the columns are visited.
     const ROWS: usize = 32;
     let width = columns[0].len();
-    vectorised_call(
+    widest_call(
         #[inline(always)]
         || {
             for (block, values) in values.chunks_mut(ROWS * width).enumerate() {
@@ -95,7 +95,7 @@ pub(crate) fn add_column_sums<T: Real, const N: usize, const M: usize>(
     entry: impl Fn([T; N], [T; M]) -> T,
 ) {
     let full = sums.len() - sums.len() % LANES;
-    vectorised_call(
+    widest_call(
         #[inline(always)]
         || {
             for column in (0..full).step_by(LANES) {

@@ -1,6 +1,6 @@
 //! All eigenvalues of a dense symmetric matrix, by Householder tridiagonalisation and QL iteration.
 
-use harness_numerics::kernels::{axpy, dot, inlined, norm, vectorised_call};
+use harness_numerics::kernels::{axpy, dot, inlined, norm, widest_call};
 use harness_numerics::order::nan_last;
 
 use crate::matrix::normalise;
@@ -193,7 +193,7 @@ fn change_and_multiply(
     direction: &[f64],
     product: &mut [f64],
 ) {
-    vectorised_call(
+    widest_call(
         #[inline(always)]
         || {
             product.fill(0.0);

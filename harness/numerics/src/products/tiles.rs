@@ -1,4 +1,4 @@
-//! The register-tiled matrix product, compiled once per precision.
+//! The register-tiled matrix product, for any instruction set.
 
 #![expect(
     clippy::inline_always,
@@ -6,105 +6,63 @@
 )]
 
 use pulp::bytemuck::{Pod, Zeroable, cast_slice, cast_slice_mut};
-use pulp::{Arch, Scalar, Simd, WithSimd};
 
 use super::View;
 use super::strips::{ColumnMajor, RowMajor, Strided, Strip};
 
-/// Rows per tile. With two vectors per row, there are eight independent accumulators.
-const TILE_ROWS: usize = 4;
-
-/// A floating-point type with its SIMD operations.
-pub(crate) trait Vectors: Pod {
-    type Vector<S: Simd>: Pod;
-    fn splat<S: Simd>(self, simd: S) -> Self::Vector<S>;
+/// An instruction set's vectors of `T`.
+pub(super) trait Simd<T>: Copy {
+    type Vector: Pod;
+    /// The number of entries of a vector.
+    const LANES: usize = size_of::<Self::Vector>() / size_of::<T>();
+    /// Whether there are 32 vector registers instead of 16.
+    const HAS_32_REGISTERS: bool;
     /// Returns sum + a · b, rounded twice (no FMA).
-    fn add_product<S: Simd>(simd: S, sum_a_b: [Self::Vector<S>; 3]) -> Self::Vector<S>;
+    fn add_product(self, sum: Self::Vector, a: T, b: Self::Vector) -> Self::Vector;
 }
 
-/// Returns the number of SIMD lanes.
-const fn lanes<T: Vectors, S: Simd>() -> usize {
-    size_of::<T::Vector<S>>() / size_of::<T>()
+/// The factors of a product. `right` is row-major, with `columns` ≥ 1 columns.
+#[derive(Clone, Copy)]
+pub(super) struct Factors<'a, T> {
+    pub(super) left: View<'a, T>,
+    pub(super) right: &'a [T],
+    pub(super) columns: usize,
 }
 
-macro_rules! vectors {
-    ($number:ty: $vector:ident, $splat:ident, $add:ident, $mul:ident) => {
-        impl Vectors for $number {
-            type Vector<S: Simd> = S::$vector;
-
-            #[inline(always)]
-            fn splat<S: Simd>(self, simd: S) -> S::$vector {
-                simd.$splat(self)
-            }
-
-            #[inline(always)]
-            fn add_product<S: Simd>(simd: S, [sum, a, b]: [S::$vector; 3]) -> S::$vector {
-                simd.$add(sum, simd.$mul(a, b))
-            }
+impl<T: Pod> Factors<'_, T> {
+    /// Adds the product to `out`, in strips of rows. A row must fill at least one vector.
+    #[inline(always)]
+    pub(super) fn add_to<S: Simd<T>>(self, simd: S, mut out: &mut [T]) {
+        // With two vectors per row, the accumulators take half of the registers.
+        let mut row = 0;
+        if S::HAS_32_REGISTERS {
+            out = self.strips::<S, 8>(simd, &mut row, out);
         }
-    };
-}
-
-vectors!(f32: f32s, splat_f32s, add_f32s, mul_f32s);
-vectors!(f64: f64s, splat_f64s, add_f64s, mul_f64s);
-
-/// Computes out ← out + left · right for row-major `right` and `out` with `columns` ≥ 1 columns.
-pub(crate) fn add_product<T: Vectors>(
-    left: View<'_, T>,
-    right: &[T],
-    columns: usize,
-    out: &mut [T],
-) {
-    struct Call<'a, T>(Factors<'a, T>, &'a mut [T]);
-
-    impl<T: Vectors> WithSimd for Call<'_, T> {
-        type Output = ();
-
-        #[inline(always)]
-        fn with_simd<S: Simd>(self, simd: S) {
-            let Self(factors, out) = self;
-            if factors.columns < lanes::<T, S>() {
-                factors.strips(Scalar::new(), out);
-            } else {
-                factors.strips(simd, out);
-            }
-        }
+        out = self.strips::<S, 4>(simd, &mut row, out);
+        self.strips::<S, 1>(simd, &mut row, out);
     }
 
-    let factors = Factors {
-        left,
-        right,
-        columns,
-    };
-    Arch::new().dispatch(Call(factors, out));
-}
-
-#[derive(Clone, Copy)]
-struct Factors<'a, T> {
-    left: View<'a, T>,
-    right: &'a [T],
-    columns: usize,
-}
-
-impl<T: Vectors> Factors<'_, T> {
-    /// Splits the result into strips of rows.
+    /// Computes as many strips of `ROWS` rows as fit in `out`, which starts at `row`. Advances `row`,
+    /// and returns the rest of `out`.
     #[inline(always)]
-    fn strips<S: Simd>(self, simd: S, out: &mut [T]) {
-        let mut strips = out.chunks_exact_mut(TILE_ROWS * self.columns);
-        let mut row = 0;
-        for out in &mut strips {
-            self.strip::<S, TILE_ROWS>(simd, row, out);
-            row += TILE_ROWS;
+    fn strips<'o, S: Simd<T>, const ROWS: usize>(
+        self,
+        simd: S,
+        row: &mut usize,
+        mut out: &'o mut [T],
+    ) -> &'o mut [T] {
+        while out.len() >= ROWS * self.columns {
+            let (strip, rest) = out.split_at_mut(ROWS * self.columns);
+            self.strip::<S, ROWS>(simd, *row, strip);
+            *row += ROWS;
+            out = rest;
         }
-        for out in strips.into_remainder().chunks_exact_mut(self.columns) {
-            self.strip::<S, 1>(simd, row, out);
-            row += 1;
-        }
+        out
     }
 
     /// Computes `ROWS` rows of the result, starting at `row`.
     #[inline(always)]
-    fn strip<S: Simd, const ROWS: usize>(self, simd: S, row: usize, out: &mut [T]) {
+    fn strip<S: Simd<T>, const ROWS: usize>(self, simd: S, row: usize, out: &mut [T]) {
         let (down, across) = (self.left.row_stride, self.left.column_stride);
         let entries = self.left.entries;
         let inner = self.right.len() / self.columns;
@@ -149,14 +107,14 @@ impl<T: Vectors> Factors<'_, T> {
     /// Splits a strip into tiles. A tile is one vector wide only if the entire strip is, so that a
     /// partial last vector always has a neighbour to overlap.
     #[inline(always)]
-    fn tiles<S: Simd, const ROWS: usize>(self, simd: S, out: &mut [T], left: impl Strip<T>) {
-        let lanes = lanes::<T, S>();
+    fn tiles<S: Simd<T>, const ROWS: usize>(self, simd: S, out: &mut [T], left: impl Strip<T>) {
+        let lanes = S::LANES;
         let mut column = 0;
         while column < self.columns {
             column += match (self.columns - column).div_ceil(lanes) {
                 1 => self.tile::<S, 0, ROWS, 1>(simd, column, out, left),
                 // Twelve accumulators and their operands would not fit in sixteen registers.
-                3 if ROWS == TILE_ROWS => {
+                3 if ROWS == 4 && !S::HAS_32_REGISTERS => {
                     self.tile::<S, 0, 2, 3>(simd, column, out, left);
                     self.tile::<S, 2, 2, 3>(simd, column, out, left)
                 }
@@ -171,14 +129,14 @@ impl<T: Vectors> Factors<'_, T> {
     /// Accumulates the tile that starts at row `FIRST` and `column`, and returns its width.
     /// Overlapping vectors compute identical values.
     #[inline(always)]
-    fn tile<S: Simd, const FIRST: usize, const ROWS: usize, const VECTORS: usize>(
+    fn tile<S: Simd<T>, const FIRST: usize, const ROWS: usize, const VECTORS: usize>(
         self,
         simd: S,
         column: usize,
         out: &mut [T],
         left: impl Strip<T>,
     ) -> usize {
-        let lanes = lanes::<T, S>();
+        let lanes = S::LANES;
         let columns = self.columns;
         let last = (column + (VECTORS - 1) * lanes).min(columns - lanes);
         let start = |vector: usize| {
@@ -191,7 +149,7 @@ impl<T: Vectors> Factors<'_, T> {
         // Hoists the bounds checks out of the loops.
         assert!(column < columns && (VECTORS - 1) * lanes <= columns - column && lanes <= columns);
 
-        let mut sums = [[T::Vector::<S>::zeroed(); VECTORS]; ROWS];
+        let mut sums = [[S::Vector::zeroed(); VECTORS]; ROWS];
         for (row, sums) in sums.iter_mut().enumerate() {
             let line = &out[(FIRST + row) * columns..][..columns];
             for (vector, sum) in sums.iter_mut().enumerate() {
@@ -205,15 +163,11 @@ impl<T: Vectors> Factors<'_, T> {
             #[inline(always)]
             |factors, line| {
                 let line = &line[..columns];
-                let full: &[T::Vector<S>] = cast_slice(&line[column..][..(VECTORS - 1) * lanes]);
-                let last: T::Vector<S> = cast_slice(&line[last..][..lanes])[0];
+                let full: &[S::Vector] = cast_slice(&line[column..][..(VECTORS - 1) * lanes]);
+                let last: S::Vector = cast_slice(&line[last..][..lanes])[0];
                 for (factor, sums) in factors.iter().zip(&mut sums) {
-                    let factor = factor.splat(simd);
                     for (vector, sum) in sums.iter_mut().enumerate() {
-                        *sum = T::add_product(
-                            simd,
-                            [*sum, factor, *full.get(vector).unwrap_or(&last)],
-                        );
+                        *sum = simd.add_product(*sum, *factor, *full.get(vector).unwrap_or(&last));
                     }
                 }
             },

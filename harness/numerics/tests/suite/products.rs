@@ -11,8 +11,8 @@ fn numbers<T: Real>(count: usize, seed: u64) -> Vec<T> {
 }
 
 fn check<T: Real>() {
-    // Cover every tiling of a row, for SIMD widths up to eight.
-    let shapes = (1..=100).flat_map(|columns| [(1, 1, columns), (6, 0, columns), (9, 5, columns)]);
+    // Cover every tiling of a row, for SIMD widths up to sixteen, and every height of a strip.
+    let shapes = (1..=200).flat_map(|columns| [(1, 1, columns), (6, 0, columns), (22, 5, columns)]);
     for (rows, inner, columns) in shapes {
         let left: Vec<T> = numbers(rows * inner, 1);
         let right: Vec<T> = numbers(inner * columns, 2);

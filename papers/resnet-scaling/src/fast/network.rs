@@ -7,10 +7,9 @@
 )]
 
 use harness_numerics::elementary;
-use harness_numerics::kernels::axpy;
+use harness_numerics::kernels::{axpy, widest_call};
 use harness_numerics::normal::{Paired, fill_normal};
 use harness_numerics::real::Real;
-use kit_wide::widest_call;
 use rand::Rng;
 use serde::Deserialize;
 

@@ -21,10 +21,9 @@
 use std::hint::black_box;
 use std::slice;
 
-use harness_numerics::kernels::prefetch;
+use harness_numerics::kernels::{prefetch, widest_call};
 use harness_numerics::real::Real;
 use kit_optimisers::{Adam, descend};
-use kit_wide::widest_call;
 
 use crate::fast::network::{Activation, Delta, Network};
 

@@ -11,9 +11,8 @@
 //! L is the depth, σ the activation, a the noise scale and x the input.
 
 use harness_numerics::elementary::exp_in_place;
-use harness_numerics::kernels::vectorised_call;
+use harness_numerics::kernels::{vectorised_call, widest_call};
 use harness_numerics::normal::fill_inverted;
-use kit_wide::widest_call;
 use rand::Rng;
 
 use crate::extremes::max_or_nan;

@@ -10,14 +10,13 @@
 )]
 
 use harness_cell::Dataset;
-use harness_numerics::kernels::vectorised_call;
+use harness_numerics::kernels::{vectorised_call, widest_call};
 use kit_layers::cross_entropy::loss_and_gradient;
 use kit_layers::lanes::{Buffer, LANES, Lanes, ZERO};
 use kit_layers::linear;
 use kit_nets::loss::argmax;
 use kit_nets::{Activation, Network, gather};
 use kit_tables::Labelled;
-use kit_wide::widest_call;
 use rand::Rng;
 
 use crate::problems::classifier::CLASSES;

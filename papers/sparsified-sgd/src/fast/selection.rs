@@ -2,9 +2,8 @@
 
 use std::array::from_fn;
 
-use harness_numerics::kernels::vectorised_call;
+use harness_numerics::kernels::{vectorised_call, widest_call};
 use harness_numerics::real::Real;
-use kit_wide::widest_call;
 
 /// The mask that clears the sign bit. The remaining bits order by magnitude, with infinity and NaN
 /// last.

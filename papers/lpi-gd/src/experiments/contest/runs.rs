@@ -1,7 +1,7 @@
 //! The runs of the contest, which differ only in the points whose gradients make up a step.
 
+use harness_numerics::kernels::widest_call;
 use harness_numerics::random::unit;
-use kit_wide::widest_call;
 use rand::Rng;
 use rand_chacha::ChaCha8Rng;
 

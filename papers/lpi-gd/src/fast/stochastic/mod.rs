@@ -7,8 +7,7 @@ use std::hint::black_box;
 
 use harness_numerics::fused::{mul_add, sigmoid};
 use harness_numerics::kernels::inlined::axpy;
-use harness_numerics::kernels::vectorised_call;
-use kit_wide::widest_call;
+use harness_numerics::kernels::{vectorised_call, widest_call};
 use libm::pow;
 use rand_chacha::ChaCha8Rng;
 

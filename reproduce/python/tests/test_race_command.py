@@ -45,6 +45,14 @@ def race(*arguments: str) -> Any:
     return json.loads(done.stdout)
 
 
+def cached_and_run(*arguments: str) -> tuple[int, int]:
+    """Runs a race, and returns the numbers of cells that it found in the cache and that it ran."""
+    done = subprocess.run([*race_command(), *arguments], capture_output=True, text=True, check=False)
+    counts = re.search(r"(\d+) cached, (\d+) to run", done.stderr)
+    assert done.returncode == 0 and counts, done.stderr
+    return int(counts[1]), int(counts[2])
+
+
 def scores(*arguments: str) -> dict[str, float]:
     return {row["method"]: row["score"] for row in race(*arguments)["leaderboard"]}
 
@@ -250,7 +258,7 @@ def test_a_file_that_compiled_code_reads_is_an_input_even_if_the_probe_sees_no_c
 
     def ran(name, text):
         write(name, text, "")
-        return race("mine.py")["cells"]["ran"]
+        return cached_and_run("mine.py")[1]
 
     assert ran("table.bin", "1") >= 8
     assert [ran("notes.txt", ""), ran("table.bin", "22"), ran("table.bin", "22"), ran("table.bin", "1")] == [0, 8, 0, 0]

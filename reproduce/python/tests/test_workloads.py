@@ -5,7 +5,7 @@ import subprocess
 from pathlib import Path
 
 import pytest
-from test_race_command import PROGRAM, race, race_command, write
+from test_race_command import PROGRAM, cached_and_run, race, race_command, write
 
 import reproduce
 
@@ -116,7 +116,7 @@ def test_a_methods_own_files_outdate_no_baseline(torch, fast_start):
 
     def cached(name, text):
         Path(name).write_text(text)
-        return race(*arguments)["cells"]["cached"]
+        return cached_and_run(*arguments)[0]
 
     Path("scale.txt").write_text("1")
     assert cached("notes.txt", "1") == 0

@@ -97,8 +97,8 @@ impl Script {
         for name in names {
             if !provided.contains_key(name) {
                 stop()?;
-                let provision =
-                    Provision::new(&self.listing.root, name, run.outputs(), stop, progress)?;
+                let (root, outputs) = (&self.listing.root, run.outputs());
+                let provision = Provision::new(&self.study, root, name, outputs, stop, progress)?;
                 provided.insert(name.clone(), Arc::new(provision));
             }
         }

@@ -5,6 +5,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
+use harness_core::manifest::Study;
 use harness_scheduler::Progress;
 use harness_scheduler::source::short_digest;
 
@@ -46,6 +47,7 @@ fn describe_copy(tree: &Tree, copy: &Path) -> String {
 impl Provision {
     /// Provides the path `name` of the folder `root`. A common copy is made in `outputs`, unless it is there already.
     pub(crate) fn new(
+        study: &Study,
         root: &Path,
         name: &Path,
         outputs: &Path,
@@ -53,11 +55,11 @@ impl Provision {
         progress: &dyn Progress,
     ) -> Result<Self, Failure> {
         let real = root.join(name);
-        let key = format!("`shared = [{:?}]`", name.to_string_lossy());
+        let sharing = study.how_to_share(&name.to_string_lossy());
         let Some(tree) = Tree::scan(&real) else {
             progress.warning(&format!(
                 "`{}` is too large to copy, so runs use it in place, and only Python's reads and writes in it are \
-                 tracked. Add {key} to [study] if that is intended.",
+                 tracked. If that is intended, {sharing}.",
                 name.display()
             ));
             return Ok(Self::InPlace);
@@ -77,8 +79,7 @@ impl Provision {
         if !fs::read_to_string(&origin).is_ok_and(|recorded| recorded == expected)
             || tree.has_grown(&copy)
         {
-            let remedy =
-                format!("If the script only reads it, add {key} to [study] to use it in place.");
+            let remedy = format!("If the script only reads it, {sharing} to use it in place.");
             let what = format!(
                 "`{}` ({} MB)",
                 name.display(),

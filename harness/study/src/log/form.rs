@@ -103,11 +103,22 @@ impl<'a> Form<'a> {
             .filter(|it| *it == label && mark_after(line, it) == mark);
         labels.find_map(|field| {
             let (start, rest) = line.split_at(offset(line, field) + label.len());
-            let word = self.value_in(line, rest, mark.is_some())?;
-            let is_alike = self.starts_like(&start[..start.len() - label.len()])
+            let start = &start[..start.len() - label.len()];
+            let word = self.value_in(line, rest, mark.is_some() || self.is_later(start))?;
+            let is_alike = self.starts_like(start)
                 && Kind::of(&line[..offset(line, word)], "").instances == self.instances;
             is_alike.then_some(if word.is_empty() { label } else { word })
         })
+    }
+
+    /// Returns whether a text ends in a later step than the one before the label, as `epoch 4` does after `epoch 3`.
+    fn is_later(&self, text: &str) -> bool {
+        let step = |fields: &[&str]| match fields {
+            [.., name, count] if is_word(name) => Some(number::split_count(count)?.0),
+            _ => None,
+        };
+        let steps = step(&self.before).zip(step(&Vec::from_iter(fields(text))));
+        steps.is_some_and(|(own, other)| other > own)
     }
 
     /// Returns whether a text has the words before the label, and no more fields. Other values may be unreadable too.
@@ -123,14 +134,14 @@ impl<'a> Form<'a> {
             && count(&mut fields(text)) <= count(&mut self.before.iter().copied())
     }
 
-    /// Returns the field of the value, in the `rest` of a line after its label, unless that is a number. Without a mark
-    /// after the label, a sentence may follow it, so the number of fields must agree too.
-    fn value_in(&self, line: &'a str, rest: &'a str, has_mark: bool) -> Option<&'a str> {
+    /// Returns the field of the value, in the `rest` of a line after its label, unless that is a number. Unless a mark
+    /// or a new step shows that a value `is_due`, a sentence may follow the label, so the number of fields must agree too.
+    fn value_in(&self, line: &'a str, rest: &'a str, is_due: bool) -> Option<&'a str> {
         let mut fields = fields(rest);
         let starts_with_number = fields.clone().next().is_some_and(number::starts_finite);
         let word = fields.nth(self.between).unwrap_or(&line[line.len()..]);
         let is_alike = (self.between == 0 || starts_with_number)
-            && (has_mark || !word.is_empty() && fields.count() == self.after);
+            && (is_due || !word.is_empty() && fields.count() == self.after);
         (is_alike && !number::starts_finite(&line[offset(line, word)..])).then_some(word)
     }
 }

@@ -406,6 +406,7 @@ fn a_last_line_without_a_readable_value_is_found_whatever_it_says() {
     for (pattern, log, word) in [
         ("", "loss: tensor(0.5);loss: not a number", "not"),
         ("", "ep 1 loss = 0.5;ep 2 loss =", "loss"),
+        ("", "ep 1/9 loss 0.5;ep 2/9 loss not finite", "not"),
         ("", "it 1 loss  0.50;it 2 loss******", "******"),
         (
             "",
@@ -473,11 +474,17 @@ fn only_a_traceback_after_which_nothing_went_on_ends_a_run() {
         "run.sh: line 2:    81 Killed     ./solve\nfinished\n",
         "terminate called after throwing an instance of 'std::bad_alloc'\nAborted\n",
         "panic: singular\n\ngoroutine 1 [running]:\nmain.main()\n\t/a.go:3\nexit status 2\n",
+        "Error: singular\n    at f (/a.js:1:1)\n    at g (/a.js:2:1)\n\nNode.js v20.1.0\n",
+        "a.rb:2:in `f': singular (RuntimeError)\n\tfrom a.rb:5:in `<main>'\n",
+        "Unhandled exception. singular\n   at A.F() in /a.cs:line 3\n",
+        "singular at a.pl line 2.\n\tmain::f() called at a.pl line 5\n",
         &python.replace("  File", "  File \"<string>\", line 1\n  File"),
     ] {
         assert!(has_crashed(end, true) && has_crashed(end, false), "{end}");
     }
     for end in [
+        "Exception in thread \"pool\" Closed\n\tat A.f(A.java:1)\n\tat A.g(A.java:2)\n",
+        "    1  0.02  0.02 train.py:1(<module>)\n    INFO  Saved    train.py:12\n",
         "Set HYDRA_FULL_ERROR=1 for a complete stack trace.\n",
         &format!("{python}loss 1\n"),
         &python.replace("t.py", "<string>"),

@@ -5,13 +5,18 @@ use std::sync::LazyLock;
 
 use regex::Regex;
 
-/// The heading of a stack trace, or the line that a runtime or a shell prints instead of one.
+/// The heading of a stack trace, its frames, or the line that a runtime or a shell prints instead of one.
 static HEADING: LazyLock<Regex> = LazyLock::new(|| {
     let heading = r"Traceback \(most recent call last\)|(?i-u:traceback|backtrace|stack ?trace)[a-z ]*:[ \t]*$";
-    let runtimes = r#"^Execution halted|^Exception in thread "main"|^thread '.*panicked at|^terminate called|^goroutine [0-9]+ \[|^Node\.js v[0-9.]+$"#;
+    let runtimes =
+        r#"^Execution halted|^Exception in thread "main"|^thread '.*panicked at|^terminate called"#;
+    // In most languages, a frame is an indented line that says where in which source file a call was made.
+    let place = r"\.[A-Za-z][A-Za-z0-9]*(?::|:line | line )[0-9]";
+    let frames = format!(r"(?:^(?:[ \t]+(?:at|from|.* called at) .*|\t/[^ \n]*){place}.*\r?\n?)+");
     let shells =
         r"^Killed$|: line [0-9]+: +[0-9]+ (?:Killed|Aborted)|Segmentation fault|\(core dumped\)";
-    Regex::new(&format!("(?mR){heading}|{runtimes}|{shells}")).expect("the expression is valid")
+    Regex::new(&format!("(?mR){heading}|{frames}|{runtimes}|{shells}"))
+        .expect("the expression is valid")
 });
 /// The words with which Python introduces an error that does not end the program.
 const SURVIVED: [&str; 4] = [

@@ -20,7 +20,9 @@ fn solvers(column: &str, [good, bad, worse]: [&str; 3]) -> Folder {
 fn runs_that_any_column_sets_apart_do_not_decide_a_claim() {
     for (column, words) in [
         ("ierr", ["0", "3", "3"]),
+        ("info", ["0", "1S", "2S"]),
         ("nan_steps", ["0", "1", "2"]),
+        ("tol=0 met", ["y", "n", "n"]),
         ("hit_wall", ["False", "True", "True"]),
         ("error", ["", "singular matrix", "no descent at step S"]),
         ("notes", ["", "see /home/me/S.log", "see /home/me/1S.log"]),
@@ -42,6 +44,20 @@ fn runs_that_any_column_sets_apart_do_not_decide_a_claim() {
         let ignoring = format!("{SEEDED}\n{}", suggested(&message, "ignore"));
         assert_contains(&judged(&folder, &ignoring), &["C1 reproduced"]);
     }
+}
+
+#[test]
+fn runs_of_one_method_need_not_stand_out_to_be_doubted() {
+    // The runs that give up do so at any time, so no t test tells them from the one that finishes.
+    let rows = "method,seed,ierr,loss\na,0,0,80\na,1,3,5\na,2,3,50\na,3,3,20\na,4,3,35\na,5,3,60\n\
+                b,0,0,74\nb,1,0,75\nb,2,0,73\nb,3,0,76\nb,4,0,72\nb,5,0,77\n";
+    let folder = Folder::new();
+    folder.write("runs.csv", rows);
+    assert_contains(&judged(&folder, SEEDED), &["C1 inconclusive", "`ierr`"]);
+
+    // Here seed 0 is hard for both methods, and a is better on it too.
+    folder.write("runs.csv", &rows.replace("b,0,0,74", "b,0,0,95"));
+    assert_contains(&judged(&folder, SEEDED), &["C1 reproduced"]);
 }
 
 #[test]

@@ -30,7 +30,7 @@ pub struct Flag<'a> {
 }
 
 impl Study {
-    /// The prefix of a run's scalars `COLUMN=VALUE`, each of which records a [`Flag`]. Exports leave them out.
+    /// The prefix of a run's scalars that each record a [`Flag`]. Exports leave them out.
     pub const FLAG: &str = "study:flag:";
 }
 
@@ -40,7 +40,8 @@ impl<'a> Flag<'a> {
 
     /// Returns the name and the value of the scalar that records it.
     pub fn scalar(self) -> (String, f64) {
-        let name = format!("{}{}={}", Study::FLAG, self.column, self.value);
+        // A value with this separator is a digest.
+        let name = format!("{}{}@{}", Study::FLAG, self.column, self.value);
         (name, f64::from(self.kind as u8))
     }
 
@@ -51,7 +52,7 @@ impl<'a> Flag<'a> {
         let range = (Bound::Included(Study::FLAG), Bound::Unbounded);
         let scalars = run.records.scalars.range::<str, _>(range);
         scalars.map_while(|(name, code)| {
-            let (column, value) = name.strip_prefix(Study::FLAG)?.split_once('=')?;
+            let (column, value) = name.strip_prefix(Study::FLAG)?.rsplit_once('@')?;
             let kind = *[Plain, Success, UnknownStatus, Exempt].get(*code as usize)?;
             Some(Self {
                 column,

@@ -108,14 +108,17 @@ fn unknown_status(study: &Study, columns: &[Column<'_>]) -> Option<Reason> {
 /// Describes some runs that a column sets apart, and without which the estimate lies on the other side of the claim's
 /// limit.
 ///
-/// Leaving out the runs of one host can do that by chance. So those runs must also have clearly different results,
-/// unless the remaining ones are marked as successful.
+/// Leaving out the runs of one host can do that by chance. So one of three signs of failure is needed too: the
+/// remaining runs are marked as successful, the others have clearly different results, or they are mostly of one side.
 fn deciding_runs(study: &Study, part: &Compared<'_>, columns: &[Column<'_>]) -> Option<Reason> {
     let splits: Vec<_> = columns.iter().flat_map(|it| it.splits(part)).collect();
     let level = FALSE_ALARMS / splits.len() as f64;
     let split = splits.iter().find(|split| {
-        (split.keeps_success || split.is_beyond_chance(part, level))
-            && (part.changes_without)(&split.kept)
+        let is_suspect = split.keeps_success
+            || split.is_beyond_chance(part, level)
+            // The side's remaining seeds may just be the hard ones, so the other side keeps only those too.
+            || split.is_one_sided() && (part.changes_without)(&split.kept_in_pairs(part));
+        is_suspect && (part.changes_without)(&split.kept)
     })?;
 
     let (name, value) = (split.column, split.value);

@@ -3,13 +3,15 @@
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::parts::{Compared, Kept};
+use super::parts::{Compared, Kept, Member};
 use crate::model::{Flag, FlagKind};
 use crate::run::Run;
 use crate::statistics::{mean, student_t_quantile};
 
-/// The number of a column's most frequent values that are examined. A column with more numbers holds no codes.
+/// The number of a column's most frequent values that are examined. Among more numbers, only 0 is a code.
 const MAX_VALUES: usize = 6;
+/// The ratio of the fractions of runs that the sides lose, above which a split concerns one side.
+const ONE_SIDED_RATIO: usize = 3;
 
 /// The flags of each side's runs in one column. A run without one has the empty value.
 pub(super) struct Column<'a> {
@@ -78,11 +80,8 @@ impl<'a> Column<'a> {
 
     /// Returns the ways to leave out the runs with one value, or all others. There may be several words for failure.
     pub(super) fn splits(&self, part: &Compared<'_>) -> Vec<Split<'a>> {
-        let distinct: BTreeSet<&str> = self.flags().map(|flag| flag.value).collect();
         let has_success = self.flags().any(|flag| flag.kind == FlagKind::Success);
-        if distinct.len() > MAX_VALUES && self.is_numeric()
-            || !has_success && self.describes_tasks(part)
-        {
+        if !has_success && self.describes_tasks(part) {
             return Vec::new();
         }
 
@@ -92,6 +91,13 @@ impl<'a> Column<'a> {
         let mut seen = BTreeSet::new();
         values.retain(|(value, count)| *count > 1 && seen.insert(*value));
         values.truncate(MAX_VALUES);
+
+        // Many numbers are counts, unless the usual one is 0, as in LAPACK's `info`.
+        let distinct: BTreeSet<&str> = self.flags().map(|flag| flag.value).collect();
+        if distinct.len() > MAX_VALUES && self.is_numeric() {
+            values.truncate(1);
+            values.retain(|(value, _)| *value == "0");
+        }
 
         let mut splits: Vec<Split<'a>> = Vec::new();
         for keeps_value in [false, true] {
@@ -151,6 +157,29 @@ fn repeats_an_axis(value: &str, run: &Run) -> bool {
 }
 
 impl Split<'_> {
+    /// Returns whether one side loses a much larger fraction of its runs than the other.
+    pub(super) fn is_one_sided(&self) -> bool {
+        let [first, second] = [0, 1].map(|side| {
+            let lost = self.kept[side].iter().filter(|is_kept| !**is_kept);
+            lost.count() * self.kept[1 - side].len()
+        });
+        first.max(second) > ONE_SIDED_RATIO * first.min(second)
+    }
+
+    /// Returns the runs that are kept if each run that is left out takes the other side's run of that seed with it.
+    pub(super) fn kept_in_pairs(&self, part: &Compared<'_>) -> Kept {
+        let pair = |member: &Member<'_>| (member.task, member.run.cell.replicate);
+        let members = part.sides.iter().flatten().zip(self.kept.iter().flatten());
+        let lost: BTreeSet<_> = members
+            .filter(|(_, is_kept)| !**is_kept)
+            .map(|(member, _)| pair(member))
+            .collect();
+        let is_kept = |member| !lost.contains(&pair(member));
+        part.sides
+            .each_ref()
+            .map(|side| side.iter().map(is_kept).collect())
+    }
+
     /// Returns whether the runs that are left out differ from the other runs of their side, by a t test at this level.
     pub(super) fn is_beyond_chance(&self, part: &Compared<'_>, level: f64) -> bool {
         part.sides.iter().zip(&self.kept).any(|(members, kept)| {

@@ -290,5 +290,5 @@ HIDDEN_RATE = """
 
 def test_a_class_whose_rate_is_not_found_races_with_a_warning(torch, fast_start):
     entry = write("hidden.py", HIDDEN_RATE) + ":Hidden"
-    warnings = race(entry, "--baselines=adam", "--set=problem=quadratic")["warnings"]
+    warnings = race("optimisers", entry, "--baselines=adam", "--set=problem=quadratic")["warnings"]
     assert any("No learning rate of" in warning for warning in warnings), warnings

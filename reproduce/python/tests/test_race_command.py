@@ -130,7 +130,8 @@ def test_no_order_of_entries_changes_an_answer() -> None:
         def loss(x): return x @ (CURVATURE * x) / 2
         def gradient(x, rng): return loss(x), CURVATURE * x
     """
-    options = ["--problem", write("bowl.py", problem, ""), "--set=trials=1", "--until-decided"]
+    # With a single trial, the baselines would beat the starting point only by luck.
+    options = ["--problem", write("bowl.py", problem, ""), "--set=trials=4", "--until-decided"]
     files = [
         write("solves.py", "def method(problem):\n    return 0 * problem.start"),
         write("rests.py", "def method(problem):\n    return problem.start"),

@@ -42,7 +42,7 @@ pub(crate) fn advice(project: &Project, outcome: &RunOutcome) -> Option<String> 
     }
 
     let edits = (!edits.is_empty()).then(|| edits.join(", and "))?;
-    let text = if manifest.study().is_some() {
+    let text = if manifest.has_external_runs() {
         "The study's own page keeps its earlier seeds. To publish this result, quote the report above.".to_owned()
     } else if manifest
         .experiments

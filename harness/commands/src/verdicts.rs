@@ -201,7 +201,8 @@ fn describe(paper: &PaperRun, claim: &Claim, finding: &Finding, has_reasons: boo
         sentences.extend(missing_number(part));
     } else if let Some(needed) = part.needed {
         sentences.push(format!("About {needed} seeds would decide it."));
-    } else if part.estimate.is_infinite() && paper.manifest.study().is_none() && bound.is_none() {
+    } else if part.estimate.is_infinite() && !paper.manifest.has_external_runs() && bound.is_none()
+    {
         sentences.extend(missing_number(part));
     }
     if part.state != overall.state {

@@ -8,7 +8,7 @@ const EXCERPT: usize = 96;
 
 /// A byte range in a text.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) struct Span {
+pub struct Span {
     pub(crate) start: usize,
     pub(crate) end: usize,
 }
@@ -22,9 +22,28 @@ impl From<std::ops::Range<usize>> for Span {
     }
 }
 
+/// The error for a manifest that has a plug-in's table, but is read without that plug-in.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct MissingPlugin {
+    /// The table's key.
+    pub table: &'static str,
+}
+
+impl fmt::Display for MissingPlugin {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(
+            f,
+            "[{}] needs a plug-in that this program lacks",
+            self.table
+        )
+    }
+}
+
+impl std::error::Error for MissingPlugin {}
+
 /// A problem at a span, before its line and column are resolved.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Problem {
+pub struct Problem {
     span: Span,
     message: String,
     label: String,
@@ -32,9 +51,19 @@ pub(crate) struct Problem {
     related: Vec<(String, Span)>,
     /// The table that contains a misspelt key.
     misspelt_in: Option<Span>,
+    missing_plugin: Option<MissingPlugin>,
 }
 
 impl Problem {
+    /// Creates the problem of a table that no plug-in reads.
+    pub(crate) fn missing_plugin(span: Span, error: MissingPlugin) -> Self {
+        Self {
+            missing_plugin: Some(error),
+            ..Self::new(span, error.to_string())
+        }
+        .note("use the full program, or add the plug-in to those that read the manifest")
+    }
+
     pub(crate) fn new(span: Span, message: impl Into<String>) -> Self {
         Self {
             span,
@@ -43,6 +72,7 @@ impl Problem {
             notes: Vec::new(),
             related: Vec::new(),
             misspelt_in: None,
+            missing_plugin: None,
         }
     }
 
@@ -86,13 +116,13 @@ impl Problem {
     }
 
     /// Adds a note below the excerpt.
-    pub(crate) fn note(mut self, note: impl Into<String>) -> Self {
+    pub fn note(mut self, note: impl Into<String>) -> Self {
         self.notes.push(note.into());
         self
     }
 
     /// Creates a problem for an unknown name, which suggests the closest allowed name and lists all of them.
-    pub(crate) fn unknown<'a>(
+    pub fn unknown<'a>(
         span: Span,
         what: &str,
         given: &str,
@@ -169,7 +199,7 @@ pub(crate) fn list<T: fmt::Display>(names: &[T]) -> String {
 }
 
 /// Joins the first `count` names for a message, and counts the rest.
-pub(crate) fn list_of<T: fmt::Display>(names: &[T], count: usize) -> String {
+pub fn list_of<T: fmt::Display>(names: &[T], count: usize) -> String {
     if names.is_empty() {
         return "nothing".to_owned();
     }
@@ -178,6 +208,23 @@ pub(crate) fn list_of<T: fmt::Display>(names: &[T], count: usize) -> String {
     match names.len() - shown.len() {
         0 => shown.join(", "),
         rest => format!("{} and {rest} more", shown.join(", ")),
+    }
+}
+
+/// Says how to add entries to the list `key` in `place`, which has the `present` ones. Pasting it repeats no key.
+pub fn how_to_add<'a>(
+    key: &str,
+    place: &str,
+    present: impl IntoIterator<Item = &'a str>,
+    added: &[&'a str],
+) -> String {
+    let entries: Vec<&str> = present.into_iter().chain(added.iter().copied()).collect();
+    match entries.as_slice() {
+        _ if entries.len() > added.len() => {
+            format!("replace `{key}` in {place} by `{key} = {entries:?}`")
+        }
+        [entry] => format!("add `{key} = {entry:?}` to {place}"),
+        _ => format!("add `{key} = {entries:?}` to {place}"),
     }
 }
 
@@ -196,6 +243,7 @@ pub struct Diagnostic {
     pub label: String,
     /// Notes on what is allowed, and why.
     pub notes: Vec<String>,
+    missing_plugin: Option<MissingPlugin>,
     excerpt: String,
     indent: usize,
     width: usize,
@@ -243,6 +291,7 @@ impl Diagnostic {
             message: problem.message,
             label: problem.label,
             notes,
+            missing_plugin: problem.missing_plugin,
             excerpt: format!("{before}{shown}{after}").trim_end().to_owned(),
             indent: column - first.min(column) + before.chars().count(),
             width: width.min(last.saturating_sub(column)).max(1),
@@ -304,6 +353,11 @@ impl fmt::Display for Diagnostic {
 pub struct Diagnostics(pub Vec<Diagnostic>);
 
 impl Diagnostics {
+    /// Returns the plug-in without which the manifest could not be read. It is then the only problem.
+    pub fn missing_plugin(&self) -> Option<MissingPlugin> {
+        self.0.iter().find_map(|it| it.missing_plugin)
+    }
+
     /// Resolves problems against files given by name and text. Offsets continue from one file to the next, with one
     /// byte between files.
     pub(crate) fn new(files: &[(&str, &str)], mut problems: Vec<Problem>) -> Self {

@@ -47,25 +47,24 @@ impl Better {
 #[derive(Debug, PartialEq, Eq)]
 pub struct Directions {
     maximised: BTreeSet<String>,
-    /// The metrics of a study, whose direction may depend on the task.
+    /// The metrics that are a user's columns, whose direction may depend on the task.
     fields: Vec<Field>,
 }
 
 impl Directions {
     /// Reads the directions that a manifest declares.
     pub fn new(manifest: &Manifest, experiment: &str) -> Self {
-        // The direction of a study's metric may depend on the task.
+        let fields = manifest.properties().metrics.to_vec();
         let spec = manifest
             .experiment(experiment)
-            .filter(|_| manifest.study().is_none());
-        let fields = manifest.study().map(|study| study.metrics.clone());
+            .filter(|_| fields.is_empty());
         Self {
             maximised: spec.map(|spec| spec.maximised.clone()).unwrap_or_default(),
-            fields: fields.unwrap_or_default(),
+            fields,
         }
     }
 
-    /// Returns whether a paper or a race declares that higher values of a metric are better.
+    /// Returns whether an `[[experiment]]` declares that higher values of a metric are better.
     pub fn is_maximised(&self, metric: &str) -> bool {
         self.maximised.contains(metric)
     }

@@ -16,6 +16,7 @@ pub mod run;
 pub mod shell;
 pub mod size;
 pub mod statistics;
+pub mod stored_names;
 pub mod timing;
 pub mod tuning;
 mod verdict;
@@ -28,7 +29,7 @@ pub use harness_cell::{
 pub use axes::{Axes, AxisError};
 pub use cell::{Cell, CellId, Name};
 pub use dataset::Dataset;
-pub use diagnostics::{Diagnostic, Diagnostics};
+pub use diagnostics::{Diagnostic, Diagnostics, MissingPlugin};
 pub use experiment::{CellError, CellResult, Experiment, Runner};
 pub use paper::{Check, Paper};
 pub use record::Outcome;

@@ -4,8 +4,8 @@ use std::path::Path;
 
 use harness_core::axes::Axes;
 use harness_core::cell::Cell;
-use harness_core::manifest::Study;
 use harness_core::run::{Outcome, Records, Run};
+use harness_core::stored_names;
 
 use crate::axes_text::{ColumnDecoder, encode_all};
 use crate::csv::{self, Row, rows};
@@ -46,7 +46,11 @@ pub fn reason(outcome: &Outcome) -> Option<&str> {
 /// flags, because earlier reports lack them.
 pub fn digest(records: &Records, outcome: &Outcome) -> String {
     let is_audit = |name: &String| {
-        let prefixes = [Study::LATER, Study::NOTATION, Study::FLAG];
+        let prefixes = [
+            stored_names::LATER,
+            stored_names::NOTATION,
+            stored_names::FLAG,
+        ];
         prefixes.iter().any(|prefix| name.starts_with(prefix))
     };
     if !records

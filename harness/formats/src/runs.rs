@@ -9,9 +9,10 @@ use std::iter::{once, repeat_n};
 use harness_core::axes::Axes;
 use harness_core::cell::Cell;
 use harness_core::grid;
-use harness_core::manifest::{Control, Manifest, Study};
+use harness_core::manifest::{Control, Manifest};
 use harness_core::run::{Run, RunTable, is_pilot};
 use harness_core::size::Size;
+use harness_core::stored_names;
 use harness_core::value::Value;
 use polars::prelude::{Column, DataFrame, DataType};
 
@@ -194,7 +195,7 @@ fn cells(
 /// Returns a run's scalars without a study's flags, whose names quote columns that may be private.
 pub(crate) fn exported_scalars(run: &Run) -> impl Iterator<Item = (&String, &f64)> {
     let scalars = run.records.scalars.iter();
-    scalars.filter(|(name, _)| !name.starts_with(Study::FLAG))
+    scalars.filter(|(name, _)| !name.starts_with(stored_names::FLAG))
 }
 
 /// Returns one row per recorded number. A scalar has no step.

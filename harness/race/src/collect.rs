@@ -3,13 +3,14 @@
 use std::collections::BTreeMap;
 
 use harness_core::axes::Axes;
-use harness_core::manifest::{Manifest, Race};
+use harness_core::manifest::Manifest;
 use harness_core::run::{Curve, Run, RunTable};
 use harness_core::size::Size;
 use harness_core::value::Value;
 use harness_formats::axes_text::{encode, encode_value};
 use harness_formats::summaries::{Band, FigureKind, FigureRow, Summary, TableRow, TableRows};
 use harness_formats::trials::{TRIAL, TRIALS};
+use harness_race_core::{Race, RaceManifest as _};
 use harness_report::Report;
 use kit_race::names::{self, INITIAL_LOSS, LOSS, METRIC, STOPPED_AT, Scalar};
 use kit_race::workload::loss_unit;

@@ -6,6 +6,7 @@ use harness_core::{Axes, Run, RunTable, Value};
 use harness_formats::frame::{FrameBuilder, INTERVAL};
 use harness_formats::summaries::{Band, FigureRow};
 use harness_formats::trials::TRIAL;
+use harness_race_core::RaceManifest as _;
 use harness_report::Results;
 use harness_report::frames::{FigurePoint, Frames, figures_frame, row_axes};
 use kit_race::names::{LOSS, METRIC, STOPPED_AT, Scalar};

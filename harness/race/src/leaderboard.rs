@@ -8,6 +8,7 @@ use harness_core::run::has_results;
 use harness_core::statistics::{mean, mean_interval};
 use harness_core::value::Value;
 use harness_formats::trials::TRIALS;
+use harness_race_core::RaceManifest as _;
 use harness_report::Results;
 use kit_race::MAX_SCORE;
 use kit_race::names::{self, FINAL_METRIC, INITIAL_LOSS, LINEAR, LOSS, METRIC, RECIPE, TUNED_ONCE};

@@ -30,7 +30,8 @@ mod tuning;
 mod variance;
 mod warnings;
 
-use harness_core::manifest::{Manifest, Race};
+use harness_core::manifest::Manifest;
+use harness_race_core::Race;
 use kit_race::names;
 
 pub use self::changes::{ScoreChange, ScoreChanges, score_differences};

@@ -3,6 +3,7 @@
 use harness_core::manifest::ExperimentSpec;
 use harness_formats::escape::{escape_literal, escape_markdown, escape_outside_code};
 use harness_formats::trials::TRIALS;
+use harness_race_core::RaceManifest as _;
 use harness_report::{Chart, Results};
 use minijinja::{Value, context};
 

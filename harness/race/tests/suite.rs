@@ -9,6 +9,7 @@ use harness_core::value::Value;
 use harness_race::{
     Leaderboard, RaceReport, ScoreChange, ScoreChanges, Standing, settings, trials,
 };
+use harness_race_core::RacePlugin;
 use harness_report::{
     Context, Files, Format, Origin, Report, Results, RoCrate, export_as, numbers,
 };
@@ -23,7 +24,8 @@ const MANIFEST: &str = include_str!("race.toml");
 const INITIAL_LOSS: f64 = 4.0;
 
 fn parse(text: &str) -> Manifest {
-    manifest::parse("race.toml", text).unwrap_or_else(|problems| panic!("{problems}"))
+    manifest::parse_with("race.toml", text, &[&RacePlugin])
+        .unwrap_or_else(|problems| panic!("{problems}"))
 }
 
 fn word(cell: &Cell, axis: &str) -> String {

@@ -6,7 +6,7 @@ use std::panic::{RefUnwindSafe, UnwindSafe};
 use std::path::Path;
 use std::time::Duration;
 
-use harness_core::manifest::{ExperimentSpec, Imported, Study};
+use harness_core::manifest::{ExperimentSpec, ImportedData, PluginTable};
 use harness_core::running::CellContext;
 use harness_core::seeds::Streams;
 use harness_core::{Axes, Cell, Outcome, Run};
@@ -32,14 +32,14 @@ pub fn is_code(name: &Path) -> bool {
 /// A source of results that replaces a worker's processes.
 pub trait Source: Debug + Send + Sync + RefUnwindSafe + UnwindSafe {
     /// Returns the runs of a table, which are read directly and never stored.
-    fn imported(&self) -> Option<&Imported>;
+    fn imported(&self) -> Option<&ImportedData>;
 
-    /// Returns the digest that replaces the recording schedule in a grid point's cache keys. See [`Task::study`].
+    /// Returns the digest that replaces the recording schedule in a grid point's cache keys. See [`Task::table`].
     fn reading(
         &self,
         experiment: &ExperimentSpec,
         point: &Axes,
-        study: Option<&Study>,
+        table: Option<&dyn PluginTable>,
     ) -> Option<Digest>;
 
     /// Finds out whether the results in the folder `store` are outdated, before `tasks` run.
@@ -108,8 +108,8 @@ pub struct Task<'a> {
     pub progress: &'a dyn Progress,
     /// The seed from which the cell's streams derive.
     pub root_seed: u64,
-    /// The study with the request's changes, which spells the axis values as the user typed them.
-    pub study: Option<&'a Study>,
+    /// The plug-in's table with the request's changes, which spells the axis values as the user typed them.
+    pub table: Option<&'a dyn PluginTable>,
 }
 
 impl<'a> Task<'a> {
@@ -126,7 +126,7 @@ impl<'a> Task<'a> {
             store,
             progress: &Quiet,
             root_seed,
-            study: None,
+            table: None,
         }
     }
 

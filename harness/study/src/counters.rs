@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use harness_core::manifest::Study;
+use harness_core::manifest::Field;
 
 use crate::STEPS;
 use crate::output::{Output, is_called};
@@ -61,13 +61,13 @@ pub(super) fn length_names() -> impl Iterator<Item = &'static str> {
 
 /// Returns the position of a column's name among the [`step_names`].
 pub(super) fn step_rank(path: &str) -> Option<usize> {
-    let name = Study::name_of(path.rsplit('.').next().unwrap_or(path));
+    let name = Field::name_of(path.rsplit('.').next().unwrap_or(path));
     step_names().position(|step| step == name)
 }
 
 /// Returns whether a column has the usual name of a counter.
 pub(super) fn is_counter(column: &str) -> bool {
-    let name = Study::name_of(column);
+    let name = Field::name_of(column);
     length_names().any(|usual| usual == name)
 }
 
@@ -103,7 +103,8 @@ mod tests {
         let log = "samples: 500\nEpoch [1/3] iter 0\nEpoch [1/3] iter 9 global_step=10\nEpoch [2/3] iter 0\n\
                    Epoch [3/3] iter 9 global_step=30 2ms/step 7\nbest: Epoch 2";
         let expected = [("Epoch".to_owned(), 3.0), ("global_step".to_owned(), 30.0)];
-        let patterns = crate::log::Patterns::new(&Study::default(), &[]).unwrap();
+        let patterns =
+            crate::log::Patterns::new(&harness_study_core::Study::default(), &[]).unwrap();
         assert_eq!(
             patterns.read(log.as_bytes()).unwrap().lengths,
             Lengths::from(expected)

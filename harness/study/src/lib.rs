@@ -18,11 +18,12 @@ mod workspace;
 use std::path::Path;
 
 use harness_core::diagnostics::listed;
-use harness_core::manifest::{ExperimentSpec, Imported, Study, Worker};
+use harness_core::manifest::{ExperimentSpec, ImportedData, PluginTable, Worker};
 use harness_core::running::CellContext;
 use harness_core::{Axes, Outcome};
 use harness_scheduler::source::{Digest, PROTOCOL, Recheck, Source, Task, output_of};
 use harness_scheduler::{PaperFacts, RunError};
+use harness_study_core::Study;
 use kit_files::DecimalSign;
 
 pub use self::proposal::Proposal;
@@ -83,11 +84,11 @@ pub fn open(
 }
 
 impl Source for Table {
-    fn imported(&self) -> Option<&Imported> {
+    fn imported(&self) -> Option<&ImportedData> {
         Some(&self.imported)
     }
 
-    fn reading(&self, _: &ExperimentSpec, _: &Axes, _: Option<&Study>) -> Option<Digest> {
+    fn reading(&self, _: &ExperimentSpec, _: &Axes, _: Option<&dyn PluginTable>) -> Option<Digest> {
         None
     }
 

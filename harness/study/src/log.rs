@@ -14,7 +14,7 @@ mod unit;
 use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex, PoisonError};
 
-use harness_core::manifest::Study;
+use harness_study_core::Study;
 use kit_files::DecimalSign;
 use regex::Regex;
 

@@ -1,6 +1,6 @@
 //! Infers the role and direction of a column or metric from its name.
 
-use harness_core::manifest::Study;
+use harness_core::manifest::Field;
 
 // Whole names, most specific first.
 pub(crate) const SEEDS: &str = "seed random-seed random-state rng-seed seeds replicate replication rep repeat repetition resample trial";
@@ -90,13 +90,13 @@ impl Name {
             .unwrap_or_default()
             .0;
         Self {
-            whole: Study::name_of(column),
-            words: Study::name_of(&spaced)
+            whole: Field::name_of(column),
+            words: Field::name_of(&spaced)
                 .split('-')
                 .map(str::to_owned)
                 .collect(),
             prefix: prefix.to_lowercase(),
-            leaf: Study::name_of(column.rsplit('.').next().unwrap_or(column)),
+            leaf: Field::name_of(column.rsplit('.').next().unwrap_or(column)),
         }
     }
 

@@ -8,7 +8,7 @@ mod steps;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use harness_core::manifest::Commas;
+use harness_study_core::Commas;
 use kit_files::text::{Text, decode};
 use kit_files::{DecimalSign, Options};
 use serde_json::Value;

@@ -1,6 +1,6 @@
 //! Matches the names of files and columns against patterns such as `seed-{seed}` or `*.csv`.
 
-use harness_core::manifest::Study;
+use harness_study_core::Study;
 
 /// The values of placeholders, by name.
 pub(crate) type Values = Vec<(String, String)>;

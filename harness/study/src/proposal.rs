@@ -11,7 +11,8 @@ mod wide;
 use std::path::Path;
 
 use harness_core::Value;
-use harness_core::manifest::{DataDoubt, Field, Study};
+use harness_core::manifest::Field;
+use harness_study_core::{DataDoubt, Study};
 
 use self::candidate::{Candidate, candidates};
 use crate::columns::{Columns, Wanted, is_empty};

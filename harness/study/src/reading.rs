@@ -8,8 +8,9 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use harness_core::diagnostics::nearest;
-use harness_core::manifest::Study;
+use harness_core::manifest::Field;
 use harness_core::user_file;
+use harness_study_core::Study;
 
 pub(super) use self::results::Reading;
 use super::columns::guessed_encoding;
@@ -160,7 +161,7 @@ impl Reader<'_> {
         let mut seen = Vec::from_iter(log::names(&bytes(&self.run.log()).unwrap_or_default()));
         let near = nearest(name, seen.iter().map(String::as_str)).map(str::to_owned);
         let overlaps = |other: &str| {
-            Study::name_of(other).contains(&Study::name_of(name)) || name.contains(other)
+            Field::name_of(other).contains(&Field::name_of(name)) || name.contains(other)
         };
         seen.sort_by_key(|other| (Some(other) != near.as_ref(), !overlaps(other)));
         let seen = listed(seen.iter().map(|name| format!("`{name}`")), 12, ", ");

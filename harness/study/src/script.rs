@@ -24,12 +24,15 @@ use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 use std::time::SystemTime;
 
-use harness_core::manifest::{ExperimentSpec, Study, Worker};
+use harness_core::manifest::Field;
+use harness_core::manifest::PluginTable;
+use harness_core::manifest::{ExperimentSpec, Worker};
 use harness_core::running::CellContext;
 use harness_core::seeds::ROOT_SEED;
 use harness_core::{Axes, CellError, Outcome, Size};
 use harness_scheduler::source::{Sources, Task, short_digest};
 use harness_scheduler::{ProgramFailure, Progress, RunError};
+use harness_study_core::Study;
 
 use self::baseline::Baseline;
 use self::devices::Occupancy;
@@ -241,9 +244,15 @@ impl Script {
         }
     }
 
-    /// Replaces the placeholders of a template. Values are spelt as in the request's `study`.
-    fn fill(&self, template: &str, study: Option<&Study>, point: &Axes, seed: u64) -> String {
-        let axes = &study.unwrap_or(&self.study).axes;
+    /// Replaces the placeholders of a template. Values are spelt as in the request's `table`.
+    fn fill(
+        &self,
+        template: &str,
+        table: Option<&dyn PluginTable>,
+        point: &Axes,
+        seed: u64,
+    ) -> String {
+        let axes = table.map_or(&self.study.axes[..], |table| table.properties().axes);
         Study::fill(template, |name| {
             let Some(axis) = axes.iter().find(|axis| axis.column == name) else {
                 return (name == "seed").then(|| seed.to_string());
@@ -254,10 +263,15 @@ impl Script {
     }
 
     /// Returns the command of a run. An argument that becomes empty is dropped, so that an axis can switch a flag.
-    pub(super) fn arguments(&self, study: Option<&Study>, point: &Axes, seed: u64) -> Vec<String> {
+    pub(super) fn arguments(
+        &self,
+        table: Option<&dyn PluginTable>,
+        point: &Axes,
+        seed: u64,
+    ) -> Vec<String> {
         let mut arguments = Vec::new();
         for word in &self.study.command {
-            let argument = self.fill(word, study, point, seed);
+            let argument = self.fill(word, table, point, seed);
             if word.is_empty() || !argument.is_empty() {
                 arguments.push(argument);
             }
@@ -298,14 +312,14 @@ impl Script {
             .iter()
             .filter(|axis| !in_results.contains(axis))
             .map(|axis| {
-                let value = self.fill(&format!("{{{axis}}}"), task.study, point, seed);
+                let value = self.fill(&format!("{{{axis}}}"), task.table, point, seed);
                 (axis.clone(), value)
             })
             .collect();
 
         let call = Call {
-            arguments: self.arguments(task.study, point, seed),
-            results: self.fill(&self.study.results, task.study, point, seed),
+            arguments: self.arguments(task.table, point, seed),
+            results: self.fill(&self.study.results, task.table, point, seed),
             selection,
         };
         (self.run_name(point, seed, &call.arguments), call)
@@ -320,14 +334,14 @@ impl Script {
             .filter(|axis| !self.selecting.contains(&axis.column))
             .map(|axis| axis.name.as_str());
         // Hydra's parser refuses most punctuation in a path.
-        let setting: String = Study::name_of(&point.only(passed).to_string())
+        let setting: String = Field::name_of(&point.only(passed).to_string())
             .chars()
             .filter(char::is_ascii)
             .take(MAX_SETTING_LENGTH)
             .collect();
 
         let digest = short_digest(arguments.iter().map(String::as_str)) >> 16;
-        Study::name_of(&format!("{setting} seed {seed} {digest:012x}"))
+        Field::name_of(&format!("{setting} seed {seed} {digest:012x}"))
     }
 
     /// Makes or reuses a cell's run, and records its metrics.

@@ -1,13 +1,14 @@
 //! What a column says about whether a run finished. Tables and the files of scripts follow the same rules.
 
 use harness_core::Value;
-use harness_core::manifest::{Flag, FlagKind, Study};
+use harness_core::manifest::Field;
+use harness_study_core::{Flag, FlagKind, Study};
 
 use crate::columns::number;
 use crate::counters::{is_counter, step_rank};
 use crate::names::{Convention, Name, is_in};
 
-// The states of Weights & Biases, MLflow, Optuna, Ray Tune, Slurm and solvers, in the form of `Study::name_of`.
+// The states of Weights & Biases, MLflow, Optuna, Ray Tune, Slurm and solvers, in the form of `Field::name_of`.
 const SUCCEEDED: &str =
     "complete completed converged done finished ok optimal solved succeeded success successful";
 /// The words for a finished run that some programs use for a killed one.
@@ -55,7 +56,7 @@ impl State {
 fn plain_word(word: &str) -> Option<String> {
     let last = word.rsplit('.').next()?;
     word.starts_with(char::is_alphabetic)
-        .then(|| Study::name_of(last))
+        .then(|| Field::name_of(last))
 }
 
 /// Parses a boolean. `0.0` is none, because it may be a rate.

@@ -17,10 +17,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 use std::path::Path;
 
-use harness_core::manifest::{Imported, Study};
 use harness_core::running::CellContext;
 use harness_core::statistics::mean;
+use harness_core::stored_names;
 use harness_core::{Axes, Cell, CellResult, Outcome, Value};
+use harness_study_core::{Imported, Study};
 
 use self::files::Files;
 use self::notes::Notes;
@@ -433,13 +434,13 @@ impl Table {
                 if other != means {
                     let reading = format!("{}:{}", column.name, label.replace(':', " "));
                     record(
-                        &format!("{}{reading}:{}", Study::LATER, metric.name),
+                        &format!("{}{reading}:{}", stored_names::LATER, metric.name),
                         &other,
                     )?;
                 }
             }
             if let Some(later) = repeats::resolve(self, run, values, &mut means) {
-                record(&format!("{}:{}", Study::LATER, metric.name), &later)?;
+                record(&format!("{}:{}", stored_names::LATER, metric.name), &later)?;
             }
             record(&metric.name, &means)?;
         }

@@ -12,9 +12,13 @@ use harness_core::claims::{self, Measured};
 use harness_core::manifest::{self, Manifest};
 use harness_core::seeds::{ROOT_SEED, Streams};
 use harness_core::{Cell, CellId, Dataset, Outcome, Paper, RunTable, Size, Value, grid};
+use harness_race_core::RacePlugin;
 use harness_scheduler::{BuildFacts, Datasets, Engine, Options, Order, Work, par_map};
 
 use crate::one;
+
+/// The readers of the tables that a compiled paper may have.
+const PLUGINS: manifest::Plugins<'_> = &[&RacePlugin];
 
 /// Returns the repository's `datasets` folder.
 pub fn datasets_folder() -> PathBuf {
@@ -39,7 +43,11 @@ pub fn dataset(name: &str) -> Dataset {
 pub fn valid_manifest(paper: &Paper) -> Manifest {
     let file = format!("papers/{}/paper.toml", paper.slug);
     let datasets = Datasets::new(datasets_folder()).names();
-    match manifest::check(paper, &file, manifest::Options::with_datasets(&datasets)) {
+    let options = manifest::Options {
+        plugins: PLUGINS,
+        ..manifest::Options::with_datasets(&datasets)
+    };
+    match manifest::check(paper, &file, options) {
         Ok(manifest) => manifest,
         Err(problems) => panic!("{problems}"),
     }
@@ -128,7 +136,7 @@ fn no_cell_fails(table: &RunTable) {
 /// Prints the metrics that each runner records at its first grid point but that no experiment declares.
 fn warn_about_undeclared_metrics(paper: &Paper, manifest: &Manifest) {
     // Runners share code, and each experiment selects only the metrics that it needs.
-    let on_own_data = manifest::own_experiment(paper, None);
+    let on_own_data = manifest::own_experiment(paper, None, PLUGINS);
     let declared: BTreeSet<&String> = manifest
         .experiments
         .iter()

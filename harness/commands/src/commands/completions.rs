@@ -5,7 +5,9 @@ use std::collections::BTreeSet;
 use anyhow::Result;
 use clap::CommandFactory as _;
 use clap::builder::PossibleValuesParser;
-use harness_core::{Paper, Size};
+use harness_core::Size;
+use harness_core::manifest::{self, Options};
+use harness_project::Config;
 
 use crate::args::Arguments;
 use crate::exit::Status;
@@ -14,7 +16,7 @@ use crate::session::Session;
 
 /// Prints the script.
 pub(crate) fn completions(session: &Session, shell: clap_complete::Shell) -> Result<Status> {
-    let mut command = with_names(Arguments::command(), &session.config.papers);
+    let mut command = with_names(Arguments::command(), &session.config);
     let mut script = Vec::new();
     clap_complete::generate(shell, &mut command, "reproduce", &mut script);
     output::line(String::from_utf8_lossy(&script).trim_end())?;
@@ -22,12 +24,14 @@ pub(crate) fn completions(session: &Session, shell: clap_complete::Shell) -> Res
 }
 
 /// Adds the names of papers, experiments, axes and sizes as possible values.
-fn with_names(command: clap::Command, compiled: &[&Paper]) -> clap::Command {
+fn with_names(command: clap::Command, config: &Config) -> clap::Command {
+    let compiled = &config.papers;
+    let tables: Vec<_> = config.plugins.iter().map(|it| it.table()).collect();
     let papers = compiled.iter().map(|paper| paper.slug);
     let mut targets = Vec::new();
     let mut axes = BTreeSet::new();
     for paper in compiled {
-        let manifest = harness_core::manifest::read(paper);
+        let manifest = manifest::check(paper, "paper.toml", Options::with_plugins(&tables));
         for experiment in manifest.iter().flat_map(|manifest| &manifest.experiments) {
             targets.push(format!("{}/{}", paper.slug, experiment.name));
             axes.extend(

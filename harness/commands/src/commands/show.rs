@@ -3,7 +3,7 @@
 use std::path::Path;
 
 use anyhow::Result;
-use harness_core::manifest::{ExperimentSpec, Manifest, Study};
+use harness_core::manifest::{ExperimentSpec, Manifest};
 use harness_core::seeds::{ROOT_SEED, Streams};
 use harness_core::{Axes, Cell, Size, Value, grid};
 use harness_project::axes::allowed_on;
@@ -96,11 +96,10 @@ fn show_experiment(
     let points = grid::points(spec, size);
     let replicates = *spec.replicates.at(size);
     let axes = summarise_axes(paper, spec, size, points.first());
-    let study = manifest.study().cloned().unwrap_or_default();
     let cases: Vec<_> = spec
         .cases
         .iter()
-        .map(|case| format_case(&study, case))
+        .map(|case| format_case(manifest, case))
         .collect();
     let claims = manifest
         .claims
@@ -179,17 +178,18 @@ fn show_experiment(
 }
 
 /// Formats a value of an axis so that `--set` finds its runs.
-fn format_value(study: &Study, axis: &str, value: &Value) -> String {
-    match study.axes.iter().find(|field| field.name == axis) {
+fn format_value(manifest: &Manifest, axis: &str, value: &Value) -> String {
+    let fields = manifest.properties().axes;
+    match fields.iter().find(|field| field.name == axis) {
         Some(field) => field.format_value(value),
         None => value.to_string(),
     }
 }
 
-fn format_case(study: &Study, case: &Axes) -> String {
+fn format_case(manifest: &Manifest, case: &Axes) -> String {
     let settings: Vec<String> = case
         .iter()
-        .map(|(axis, value)| format!("{axis}={}", format_value(study, axis, value)))
+        .map(|(axis, value)| format!("{axis}={}", format_value(manifest, axis, value)))
         .collect();
     settings.join(" ")
 }
@@ -202,7 +202,6 @@ fn summarise_axes<'a>(
     point: Option<&Axes>,
 ) -> Vec<AxisSummary<'a>> {
     let runner = paper.paper.runner(&spec.runs);
-    let study = paper.manifest.study().cloned().unwrap_or_default();
 
     spec.axis_names()
         .into_iter()
@@ -212,7 +211,7 @@ fn summarise_axes<'a>(
             values: spec
                 .axis_values(name, size)
                 .iter()
-                .map(|value| format_value(&study, name, value))
+                .map(|value| format_value(&paper.manifest, name, value))
                 .collect(),
             allowed: match (runner, point) {
                 (Some(runner), Some(point)) => allowed_on(runner, spec, point, name),

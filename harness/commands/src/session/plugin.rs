@@ -100,10 +100,10 @@ impl Session {
         project: &Project,
         manifest: &Manifest,
     ) -> Option<&dyn CommandPlugin> {
-        let key = project.plugin(manifest)?.key();
+        let key = project.plugin(manifest)?.table().key();
         self.plugins
             .iter()
             .copied()
-            .find(|plugin| plugin.key() == key)
+            .find(|plugin| plugin.table().key() == key)
     }
 }

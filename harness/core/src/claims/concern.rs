@@ -22,7 +22,7 @@ impl Concern {
     }
 
     /// Returns the cause of a verdict that is withheld because of a fact.
-    pub(super) fn cause(self, rules: &Rules, fact: &str, other_remedy: &str) -> String {
+    pub fn cause(self, rules: &Rules, fact: &str, other_remedy: &str) -> String {
         let remedy = self.remedy(rules, other_remedy);
         format!("{fact}, and that could decide the claim{remedy}")
     }

@@ -10,10 +10,11 @@ use crate::model::{Claim, Concern, Criterion, Estimand, Kind, Statistic, Test};
 use crate::size::Size;
 pub use crate::verdict::Verdict;
 
-pub(super) const IDENTICAL_CAUSE: &str = "the likely cause is a fixed seed in the script, such as seed(42), or else a metric at its limit";
+/// The likely cause of replicates that are identical.
+pub const IDENTICAL_CAUSE: &str = "the likely cause is a fixed seed in the script, such as seed(42), or else a metric at its limit";
 
 /// Receives a row of `claims.csv`: its kind, grid point, replicate and value.
-pub(super) type Sink<'s> = &'s mut dyn FnMut(RowKind, &Axes, u32, Measured);
+pub type Sink<'s> = &'s mut dyn FnMut(RowKind, &Axes, u32, Measured);
 
 /// One measured number: a row of `claims.csv`.
 #[derive(Clone, Debug, PartialEq)]
@@ -223,7 +224,7 @@ impl Part {
     }
 
     /// Leaves the part undecided, whatever its interval says.
-    pub(super) const fn withhold(&mut self) {
+    pub const fn withhold(&mut self) {
         self.state = PartState::Undecided;
         self.margin = 0.0;
         self.needed = None;

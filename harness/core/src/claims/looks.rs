@@ -7,7 +7,6 @@ use std::borrow::Borrow;
 use std::collections::BTreeSet;
 
 use super::finding::{Finding, Part, PartState, Verdict};
-use super::study::confirm::can_confirm;
 use crate::model::{Claim, Estimand, Manifest, Test};
 use crate::size::Size;
 use crate::statistics::best::MIN_RUNS;
@@ -66,21 +65,23 @@ pub fn next_look(manifest: &mut Manifest, findings: &[impl Borrow<Finding>]) -> 
 }
 
 /// The design of a paper's experiments at one size: their looks and confirmations.
-pub(super) struct Design<'a> {
-    pub(super) manifest: &'a Manifest,
-    pub(super) size: Size,
+#[derive(Clone, Copy)]
+pub struct Design<'a> {
+    /// The manifest.
+    pub manifest: &'a Manifest,
+    /// The size of the run.
+    pub size: Size,
 }
 
 impl<'a> Design<'a> {
-    pub(super) const fn new(manifest: &'a Manifest, size: Size) -> Self {
+    /// Creates the design of a run.
+    pub const fn new(manifest: &'a Manifest, size: Size) -> Self {
         Self { manifest, size }
     }
 
     /// Returns whether new seeds may confirm a test's tuned settings. Looks add seeds in their own way.
-    pub(super) fn confirms(&self, test: &Test) -> bool {
-        self.manifest.study().is_some_and(can_confirm)
-            && self.looks(test) == 1
-            && self.size != Size::Smoke
+    pub fn confirms(&self, test: &Test) -> bool {
+        self.manifest.properties().can_confirm && self.looks(test) == 1 && self.size != Size::Smoke
     }
 
     /// Returns the number of looks that share a test's error rate.

@@ -23,12 +23,12 @@ pub(super) const LEVEL: f64 = 0.95;
 
 /// The confidence levels at which a part is evaluated.
 #[derive(Clone, Copy)]
-pub(super) struct Levels {
+pub struct Levels {
     /// The level of the interval that must lie inside the criterion.
-    pub(super) meet: f64,
+    pub meet: f64,
     /// The level of the interval that must lie outside, so that a true claim is refuted with
     /// probability at most 5 %.
-    pub(super) miss: f64,
+    pub miss: f64,
 }
 
 impl Levels {
@@ -43,7 +43,7 @@ impl Levels {
 }
 
 /// Evaluates the measurements of one test and group, one for each replicate in order.
-pub(super) fn judge(test: &Test, rows: &[&Measurement], levels: Levels) -> Part {
+pub fn judge(test: &Test, rows: &[&Measurement], levels: Levels) -> Part {
     let part = Part {
         test: test.name.clone(),
         group: rows.first().map_or_else(Axes::new, |row| row.group.clone()),
@@ -289,7 +289,7 @@ fn fill_worst(numbers: &[Option<f64>], worst: f64) -> Vec<f64> {
 
 /// Classifies a part. It is met if `inner` lies inside `region`, and missed if the wider interval
 /// `outer` lies outside.
-pub(super) fn state(region: &Criterion, inner: &Interval, outer: &Interval) -> PartState {
+pub fn state(region: &Criterion, inner: &Interval, outer: &Interval) -> PartState {
     if region.lies_above(outer.high) || region.lies_below(outer.low) {
         PartState::Missed
     } else if region.holds(inner.low) && region.holds(inner.high) {
@@ -324,7 +324,7 @@ pub(super) fn signed_distance(criterion: &Criterion, number: f64) -> f64 {
 }
 
 /// Returns how far an interval lies inside a region: negative if wholly outside, and 0 if it contains an end.
-pub(super) fn margin(region: &Criterion, interval: &Interval) -> f64 {
+pub fn margin(region: &Criterion, interval: &Interval) -> f64 {
     let low = signed_distance(region, interval.low);
     let high = signed_distance(region, interval.high);
     if low >= 0.0 && high >= 0.0 {

@@ -7,7 +7,7 @@ const NOT_A_NUMBER: &str = "not a number";
 const MISSING_RUN: &str = "the table has no value for a seed of ";
 const ENDS_EARLY: &str = "no value at that step";
 /// Joins a fact with its remedy.
-pub(super) const REMEDY: &str = "; to resolve this, ";
+pub const REMEDY: &str = "; to resolve this, ";
 
 /// Why a measurement has the worst value, or is absent.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -60,7 +60,8 @@ impl Reason {
         }
     }
 
-    pub(super) fn unsettled(fact: impl Into<String>, remedy: impl Into<String>) -> Self {
+    /// Creates a doubt from an observation, and the edit that settles it.
+    pub fn unsettled(fact: impl Into<String>, remedy: impl Into<String>) -> Self {
         Self::Unsettled {
             fact: fact.into(),
             remedy: remedy.into(),
@@ -68,7 +69,7 @@ impl Reason {
     }
 
     /// Returns the text with a clause between the fact and its remedy, if it has one.
-    pub(super) fn with_consequence(&self, clause: &str) -> String {
+    pub fn with_consequence(&self, clause: &str) -> String {
         match self {
             Self::Unsettled { fact, remedy } => format!("{fact}, {clause}{REMEDY}{remedy}"),
             other => other.to_string(),

@@ -193,7 +193,7 @@ fn read_all(reading: &Reading, runs: &[Labelled<'_>]) -> Result<f64, Measured> {
 }
 
 /// Reads one number from a run: an outcome as 0 or 1, a scalar, or a point of a curve.
-pub(super) fn read(run: &Run, metric: &str, at: &At) -> Result<f64, Measured> {
+pub fn read(run: &Run, metric: &str, at: &At) -> Result<f64, Measured> {
     if let Some(outcome) = metric.strip_prefix(ENDED) {
         return Ok(f64::from(u8::from(run.outcome.name() == outcome)));
     }
@@ -221,7 +221,7 @@ pub(super) fn read(run: &Run, metric: &str, at: &At) -> Result<f64, Measured> {
 }
 
 /// Returns a recorded curve, which is never empty.
-pub(super) fn curve<'a>(run: &'a Run, metric: &str) -> Result<&'a Curve, Measured> {
+pub fn curve<'a>(run: &'a Run, metric: &str) -> Result<&'a Curve, Measured> {
     run.records
         .curves
         .get(metric)
@@ -230,7 +230,7 @@ pub(super) fn curve<'a>(run: &'a Run, metric: &str) -> Result<&'a Curve, Measure
 }
 
 /// Returns all values of a scalar or a curve.
-pub(super) fn recorded<'a>(run: &'a Run, metric: &str) -> &'a [f64] {
+pub fn recorded<'a>(run: &'a Run, metric: &str) -> &'a [f64] {
     if let Some(scalar) = run.records.scalars.get(metric) {
         std::slice::from_ref(scalar)
     } else if let Some(curve) = run.records.curves.get(metric) {

@@ -13,10 +13,10 @@ use crate::size::{PerSize, Size};
 use crate::value::Value;
 
 /// Names that tables and texts reserve, and that an axis may not have.
-pub(super) const RESERVED: [&str; 4] = ["cell", "experiment", "outcome", "replicate"];
+pub const RESERVED: [&str; 4] = ["cell", "experiment", "outcome", "replicate"];
 
 /// Reads one value for all sizes, or a table of values by size that starts at `smoke`.
-pub(super) fn per_size<'a, T: Clone>(
+pub fn per_size<'a, T: Clone>(
     node: Node<'a>,
     read: impl Fn(Node<'a>) -> Option<T>,
 ) -> Option<PerSize<T>> {
@@ -137,7 +137,7 @@ pub(super) fn values(node: Node<'_>) -> Option<Vec<Value>> {
 }
 
 /// Like [`values`], but accepts any string, such as a script's flag or a name in a table.
-pub(super) fn free_values(node: Node<'_>) -> Option<Vec<Value>> {
+pub fn free_values(node: Node<'_>) -> Option<Vec<Value>> {
     distinct_values(node, |item| {
         item.value
             .as_str()

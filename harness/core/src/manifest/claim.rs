@@ -4,10 +4,10 @@ use super::control::{self, ControlDraft};
 use super::experiment::{ExperimentDraft, Shared, named};
 use super::keys::{CONTROL, REVISION, TEST};
 use super::reader::{Node, Table, forbid};
-use super::study::{one_line, scoring};
 use super::test::{self, TestDraft};
+use super::{claim_rules, one_line};
 use crate::diagnostics::Problem;
-use crate::model::{Claim, Deviation, Kind, Revision, Study, Test};
+use crate::model::{Claim, Deviation, Kind, Manifest, Revision, Test};
 
 /// A claim with its source node and the drafts of its tests and controls.
 pub(super) struct ClaimDraft<'a> {
@@ -30,7 +30,7 @@ pub(super) fn claim<'a>(
     table: &Table<'a>,
     shared: &Shared<'a>,
     experiments: &[ExperimentDraft<'a>],
-    study: Option<&Study>,
+    manifest: &Manifest,
 ) -> ClaimDraft<'a> {
     let node = table.node;
     check_keys(table);
@@ -66,7 +66,7 @@ pub(super) fn claim<'a>(
         figure: figure.and_then(|location| resolve_figure(location, node, experiments)),
         lead: lead(table, &tests),
         is_one_line: node.has("test"),
-        rules: scoring::rules(table, study),
+        rules: claim_rules::rules(table, manifest),
         expects_failed_runs: table.optional_text("expects-failed-runs"),
         revisions: table.get("revised").map(revisions).unwrap_or_default(),
         reclassified: table.optional_text("reclassified"),
@@ -131,20 +131,21 @@ pub(super) fn complete_one_line(
     number: usize,
     table: &Table<'_>,
     experiments: &[ExperimentDraft<'_>],
-    study: Option<&Study>,
+    manifest: &Manifest,
 ) {
     if claim.id.is_empty() {
         claim.id = format!("C{number}");
     }
-    if let Some((test, scale)) = one_line::test(table, experiments, study) {
+    if let Some((test, scale)) = one_line::test(table, experiments, manifest) {
         claim.rules.scale = scale;
-        // A target reads the whole curve, whatever the study's `at`.
+        // A target reads the whole curve, whatever the default `at`.
         let mut targets = experiments.iter().flat_map(|draft| &draft.spec.targets);
         if targets.any(|target| Some(target.name.as_str()) == test.statistic.metric()) {
             claim.rules.scoring.checkpoint = None;
         }
         if claim.says.is_empty() {
-            claim.says = one_line::statement(table, &test, study.and(Some(&claim.rules)));
+            let rules = manifest.has_external_runs().then_some(&claim.rules);
+            claim.says = one_line::statement(table, &test, rules);
         }
         claim.tests.push(test);
     }

@@ -8,7 +8,7 @@ use crate::diagnostics::Problem;
 use crate::model::Declared;
 
 /// The words for the better direction of a metric, and whether that is the higher one.
-pub(super) const DIRECTIONS: [(&str, bool); 4] = [
+pub const DIRECTIONS: [(&str, bool); 4] = [
     ("lower", false),
     ("higher", true),
     ("smaller", false),

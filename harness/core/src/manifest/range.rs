@@ -13,15 +13,12 @@ const LOG_DIGITS: usize = 5;
 const LINEAR_DIGITS: usize = 11;
 
 /// Returns whether a table is a range, as opposed to values by size.
-pub(super) fn is_range(node: Node<'_>) -> bool {
+pub fn is_range(node: Node<'_>) -> bool {
     node.has("log") || node.has("linear")
 }
 
 /// Expands a range, or reads any other value with `list`; `None` if it is invalid.
-pub(super) fn values_or(
-    node: Node<'_>,
-    list: fn(Node<'_>) -> Option<Vec<Value>>,
-) -> Option<Vec<Value>> {
+pub fn values_or(node: Node<'_>, list: fn(Node<'_>) -> Option<Vec<Value>>) -> Option<Vec<Value>> {
     if !is_range(node) {
         return list(node);
     }

@@ -9,7 +9,7 @@ use crate::diagnostics::{Problem, Span};
 
 /// The problems found so far.
 #[derive(Debug, Default)]
-pub(super) struct Problems(RefCell<Vec<Problem>>);
+pub struct Problems(RefCell<Vec<Problem>>);
 
 impl Problems {
     pub(super) fn push(&self, problem: Problem) {
@@ -17,7 +17,7 @@ impl Problems {
     }
 
     /// Runs `work` and also returns whether it found no problem.
-    pub(super) fn track<T>(&self, work: impl FnOnce() -> T) -> (T, bool) {
+    pub fn track<T>(&self, work: impl FnOnce() -> T) -> (T, bool) {
         let before = self.0.borrow().len();
         let result = work();
         (result, self.0.borrow().len() == before)
@@ -30,12 +30,17 @@ impl Problems {
 
 /// A value with its span and its key.
 #[derive(Clone, Copy)]
-pub(super) struct Node<'a> {
-    pub(super) key: &'a str,
-    pub(super) key_span: Span,
-    pub(super) span: Span,
-    pub(super) value: &'a DeValue<'a>,
-    pub(super) problems: &'a Problems,
+pub struct Node<'a> {
+    /// Its key.
+    pub key: &'a str,
+    /// The location of its key.
+    pub key_span: Span,
+    /// Its location.
+    pub span: Span,
+    /// The value.
+    pub value: &'a DeValue<'a>,
+    /// The problems of its file.
+    pub problems: &'a Problems,
 }
 
 impl<'a> Node<'a> {
@@ -50,22 +55,23 @@ impl<'a> Node<'a> {
         }
     }
 
-    pub(super) fn push(&self, problem: Problem) {
+    /// Reports a problem.
+    pub fn push(&self, problem: Problem) {
         self.problems.push(problem);
     }
 
     /// Reports a problem with this value.
-    pub(super) fn problem(&self, message: impl Into<String>) {
+    pub fn problem(&self, message: impl Into<String>) {
         self.push(Problem::new(self.span, message));
     }
 
     /// Reports a problem with this value, and a note on what is expected.
-    pub(super) fn reject(&self, message: impl Into<String>, note: impl Into<String>) {
+    pub fn reject(&self, message: impl Into<String>, note: impl Into<String>) {
         self.push(Problem::new(self.span, message).note(note));
     }
 
     /// Returns this node with its key as the location of problems.
-    pub(super) const fn at_key(self) -> Self {
+    pub const fn at_key(self) -> Self {
         Self {
             span: self.key_span,
             ..self
@@ -93,22 +99,17 @@ impl<'a> Node<'a> {
     }
 
     /// Reports that this value is an unknown name, and suggests the closest allowed one.
-    pub(super) fn unknown<'n>(
-        &self,
-        what: &str,
-        given: &str,
-        allowed: impl IntoIterator<Item = &'n str>,
-    ) {
+    pub fn unknown<'n>(&self, what: &str, given: &str, allowed: impl IntoIterator<Item = &'n str>) {
         self.push(Problem::unknown(self.span, what, given, allowed));
     }
 
     /// Returns the value under a key, or this node if the key is absent, so that there is always a span to report.
-    pub(super) fn child(self, key: &str) -> Self {
+    pub fn child(self, key: &str) -> Self {
         self.get(key).unwrap_or(self)
     }
 
     /// Returns the value under a key.
-    pub(super) fn get(self, key: &str) -> Option<Self> {
+    pub fn get(self, key: &str) -> Option<Self> {
         let (name, value) = self.value.as_table()?.get_key_value(key)?;
         Some(Self {
             key: name.get_ref(),
@@ -120,7 +121,7 @@ impl<'a> Node<'a> {
     }
 
     /// Returns whether a key is present.
-    pub(super) fn has(&self, key: &str) -> bool {
+    pub fn has(&self, key: &str) -> bool {
         self.value
             .as_table()
             .is_some_and(|table| table.contains_key(key))
@@ -137,7 +138,7 @@ impl<'a> Node<'a> {
     }
 
     /// Returns the elements of an array, or the single value.
-    pub(super) fn items(self) -> Vec<Self> {
+    pub fn items(self) -> Vec<Self> {
         match self.value.as_array() {
             Some(array) => (0..array.len()).map(|index| self.nth(index)).collect(),
             None => vec![self],
@@ -145,7 +146,7 @@ impl<'a> Node<'a> {
     }
 
     /// Returns the elements of an array.
-    pub(super) fn array(self, of: &str) -> Option<Vec<Self>> {
+    pub fn array(self, of: &str) -> Option<Vec<Self>> {
         if self.value.is_array() {
             return Some(self.items());
         }
@@ -154,7 +155,7 @@ impl<'a> Node<'a> {
     }
 
     /// Reads a string or an array of distinct strings.
-    pub(super) fn distinct_strings(self, read: impl Fn(Self) -> Option<&'a str>) -> Vec<String> {
+    pub fn distinct_strings(self, read: impl Fn(Self) -> Option<&'a str>) -> Vec<String> {
         let mut texts: Vec<String> = Vec::new();
         for item in self.items() {
             let Some(text) = read(item) else { continue };
@@ -168,7 +169,7 @@ impl<'a> Node<'a> {
     }
 
     /// Returns the entries of a table with user-defined keys, in file order.
-    pub(super) fn entries(self, of: &str) -> Vec<Self> {
+    pub fn entries(self, of: &str) -> Vec<Self> {
         let Some(table) = self.value.as_table() else {
             self.mismatch(&format!("a table of {of}"));
             return Vec::new();
@@ -189,7 +190,7 @@ impl<'a> Node<'a> {
     }
 
     /// Reads a table with known keys, and reports unknown and missing keys.
-    pub(super) fn table(self, form: &'static Form) -> Option<Table<'a>> {
+    pub fn table(self, form: &'static Form) -> Option<Table<'a>> {
         let Some(entries) = self.value.as_table() else {
             self.mismatch("a table");
             return None;
@@ -220,15 +221,16 @@ impl<'a> Node<'a> {
 }
 
 /// A table with known keys, and the tables that supply its defaults.
-pub(super) struct Table<'a> {
+pub struct Table<'a> {
     pub(super) form: &'static Form,
-    pub(super) node: Node<'a>,
+    /// The table itself.
+    pub node: Node<'a>,
     pub(super) fallbacks: Vec<Node<'a>>,
 }
 
 impl<'a> Table<'a> {
     /// Returns the value under a key, from this table or its defaults.
-    pub(super) fn get(&self, key: &str) -> Option<Node<'a>> {
+    pub fn get(&self, key: &str) -> Option<Node<'a>> {
         self.node.get(key).or_else(|| look_up(&self.fallbacks, key))
     }
 
@@ -272,67 +274,67 @@ impl<'a> Table<'a> {
     }
 
     /// Reads an optional integer in a range.
-    pub(super) fn integer(&self, key: &str, min: i64, max: i64) -> Option<i64> {
+    pub fn integer(&self, key: &str, min: i64, max: i64) -> Option<i64> {
         self.get(key)?.integer(min, max)
     }
 
     /// Returns the items of a key that takes one value or an array.
-    pub(super) fn items(&self, key: &str) -> Vec<Node<'a>> {
+    pub fn items(&self, key: &str) -> Vec<Node<'a>> {
         self.get(key).map(Node::items).unwrap_or_default()
     }
 
     /// Reads one of a fixed set of words.
-    pub(super) fn word<T: Copy>(&self, key: &str, words: &[(&str, T)]) -> Option<T> {
+    pub fn word<T: Copy>(&self, key: &str, words: &[(&str, T)]) -> Option<T> {
         self.get(key)?.word(words)
     }
 
     /// Reads a boolean; false if absent.
-    pub(super) fn flag(&self, key: &str) -> bool {
+    pub fn flag(&self, key: &str) -> bool {
         self.get(key).and_then(Node::flag).unwrap_or(false)
     }
 
     /// Reads a string; empty if absent.
-    pub(super) fn text(&self, key: &str) -> String {
+    pub fn text(&self, key: &str) -> String {
         self.optional_text(key).unwrap_or_default()
     }
 
     /// Reads an optional string.
-    pub(super) fn optional_text(&self, key: &str) -> Option<String> {
+    pub fn optional_text(&self, key: &str) -> Option<String> {
         self.get(key).and_then(Node::text).map(str::to_owned)
     }
 
     /// Reads a name; empty if absent.
-    pub(super) fn name(&self, key: &str) -> String {
+    pub fn name(&self, key: &str) -> String {
         self.optional_name(key).unwrap_or_default()
     }
 
     /// Reads an optional name.
-    pub(super) fn optional_name(&self, key: &str) -> Option<String> {
+    pub fn optional_name(&self, key: &str) -> Option<String> {
         self.get(key).and_then(Node::name).map(str::to_owned)
     }
 
     /// Reads a single-line string; empty if absent.
-    pub(super) fn line(&self, key: &str) -> String {
+    pub fn line(&self, key: &str) -> String {
         let text = self.get(key).and_then(Node::line);
         text.unwrap_or_default().to_owned()
     }
 
     /// Reads a single-line string or an array of distinct ones.
-    pub(super) fn lines(&self, key: &str) -> Vec<String> {
+    pub fn lines(&self, key: &str) -> Vec<String> {
         self.get(key)
             .map(|node| node.distinct_strings(Node::line))
             .unwrap_or_default()
     }
 
     /// Reads a name or an array of distinct names.
-    pub(super) fn names(&self, key: &str) -> Vec<String> {
+    pub fn names(&self, key: &str) -> Vec<String> {
         self.get(key)
             .map(|node| node.distinct_strings(Node::name))
             .unwrap_or_default()
     }
 
     /// Returns the entries of an optional table.
-    pub(super) fn entries(&self, key: &str, of: &str) -> Vec<Node<'a>> {
+    pub fn entries(&self, key: &str, of: &str) -> Vec<Node<'a>> {
         self.get(key).map_or_else(Vec::new, |node| node.entries(of))
     }
 
@@ -353,7 +355,7 @@ pub(super) fn look_up<'a>(tables: &[Node<'a>], key: &str) -> Option<Node<'a>> {
 }
 
 /// Reports those of `keys` that are present.
-pub(super) fn forbid(node: Node<'_>, keys: &[&str], reason: &str) {
+pub fn forbid(node: Node<'_>, keys: &[&str], reason: &str) {
     for key in keys.iter().filter(|key| node.has(key)) {
         let location = node.child(key).at_key();
         location.problem(format!("`{key}` {reason}"));

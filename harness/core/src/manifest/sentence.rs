@@ -44,18 +44,3 @@ pub(super) fn has_only_own_number(sentence: &Sentence) -> bool {
     });
     numbers.eq([true])
 }
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use crate::manifest::keys::NOTATION;
-    use crate::model::Piece;
-
-    #[test]
-    fn the_documented_notation_is_read() {
-        for (example, ..) in NOTATION {
-            let Sentence(pieces) = parse(example).expect(example);
-            assert!(matches!(pieces[..], [Piece::Number(_)]), "{example}");
-        }
-    }
-}

@@ -4,11 +4,12 @@ use toml::de::{DeTable, DeValue};
 
 use super::overrides::AxisValues;
 use super::paper::{self, Draft};
+use super::plugin::{self, ImportedData, Plugins};
 use super::reader::{Node, Problems};
 use super::rules::{self, Grids};
 use super::{details, extension, files};
-use crate::diagnostics::{Diagnostics, Problem, Span, line_number};
-use crate::model::{Imported, Manifest};
+use crate::diagnostics::{Diagnostics, MissingPlugin, Problem, Span, line_number};
+use crate::model::Manifest;
 
 /// The inputs of [`check`](super::check) besides the manifest.
 #[derive(Clone, Copy, Debug, Default)]
@@ -20,14 +21,24 @@ pub struct Options<'a> {
     pub extension: Option<(&'a str, &'a str)>,
     /// The values of `--set`. The result lacks them, but whatever is valid with them is no problem.
     pub set: &'a [AxisValues],
-    /// The runs of a study's table.
-    pub imported: Option<&'a Imported>,
+    /// The readers of the tables that the core does not know.
+    pub plugins: Plugins<'a>,
+    /// The runs that the manifest's plug-in has imported.
+    pub imported: Option<&'a ImportedData>,
     /// The experiments to validate, with their claims, if the caller only selects cells and judges no claim. The rest of
     /// the manifest is then only read.
     pub only: Option<&'a [String]>,
 }
 
 impl<'a> Options<'a> {
+    /// Returns the options that validate the whole manifest with these plug-ins.
+    pub fn with_plugins(plugins: Plugins<'a>) -> Self {
+        Self {
+            plugins,
+            ..Self::default()
+        }
+    }
+
     /// Returns the options that validate the whole manifest against the code and these datasets.
     pub fn with_datasets(datasets: &'a [String]) -> Self {
         Self {
@@ -55,6 +66,9 @@ pub(super) fn validate(
         }
     }
     let root = merge_documents(&texts).map_err(|problems| diagnostics(&files, problems))?;
+    if let Some(problem) = missing_plugin(&root, options.plugins) {
+        return Err(diagnostics(&files, vec![problem]));
+    }
 
     let mut read = |set| {
         read_merged(
@@ -80,6 +94,15 @@ pub(super) fn validate(
     }
 }
 
+/// Returns the problem of the first table that none of the plug-ins reads.
+fn missing_plugin(root: &DeValue<'_>, plugins: Plugins<'_>) -> Option<Problem> {
+    let problems = Problems::default();
+    let file = Node::file(root, &problems);
+    let table = plugin::tables_of(file).find(|key| plugins.iter().all(|it| it.key() != *key))?;
+    let span = file.child(table).key_span;
+    Some(Problem::missing_plugin(span, MissingPlugin { table }))
+}
+
 /// Reads the merged files, applies the values of `--set`, and returns the result with its problems. `text` is the
 /// manifest's own.
 fn read_merged(
@@ -92,7 +115,7 @@ fn read_merged(
     let problems = Problems::default();
     let node = Node::file(root, &problems);
     files::check(node, text);
-    let mut draft = paper::draft(node, slug, options.imported);
+    let mut draft = paper::draft(node, slug, options.plugins, options.imported);
     if options.extension.is_some() {
         // These statements apply only to the paper's own grid and claims.
         draft.manifest.forget_own_grid();

@@ -12,7 +12,7 @@ const MAX_EXACT_INTEGER: i64 = 1 << 53;
 
 impl<'a> Node<'a> {
     /// Reads a non-empty string.
-    pub(super) fn text(self) -> Option<&'a str> {
+    pub fn text(self) -> Option<&'a str> {
         let Some(text) = self.value.as_str() else {
             self.mismatch("a string");
             return None;
@@ -25,7 +25,7 @@ impl<'a> Node<'a> {
     }
 
     /// Reads a single-line string, for use in a table.
-    pub(super) fn line(self) -> Option<&'a str> {
+    pub fn line(self) -> Option<&'a str> {
         let text = self.text()?;
         if text.chars().any(char::is_control) {
             self.problem(format!("`{}` must be one line of text", self.key));
@@ -61,7 +61,7 @@ impl<'a> Node<'a> {
     }
 
     /// Reads one of a fixed set of words.
-    pub(super) fn word<T: Copy>(self, words: &[(&str, T)]) -> Option<T> {
+    pub fn word<T: Copy>(self, words: &[(&str, T)]) -> Option<T> {
         let allowed = || words.iter().map(|(word, _)| *word);
         let Some(text) = self.value.as_str() else {
             let allowed: Vec<&str> = allowed().collect();
@@ -123,7 +123,7 @@ impl<'a> Node<'a> {
     }
 
     /// Reads an integer in a range. `1e5` counts as an integer.
-    pub(super) fn integer(self, min: i64, max: i64) -> Option<i64> {
+    pub fn integer(self, min: i64, max: i64) -> Option<i64> {
         let wanted = if max == i64::MAX {
             format!("an integer of at least {min}")
         } else {

@@ -1,28 +1,26 @@
 //! Reads `[worker]`.
 
-use toml::de::{DeTable, DeValue};
-
 use super::keys::WORKER;
-use super::reader::{Node, Problems, Table};
+use super::plugin::{self, Plugins};
+use super::reader::{Node, Table};
 use crate::model::Worker;
 
 /// The default time limit for a cell, in seconds.
 const TIMEOUT: i64 = 600;
 
 /// Returns the external program that runs a paper's cells, or `None` if the manifest names none. The rest of the
-/// manifest need not be valid; [`check`](super::check) reports its problems.
-pub fn worker(text: &str) -> Option<Worker> {
-    let (document, _) = DeTable::parse_recoverable(text);
-    let root = DeValue::Table(document.into_inner());
-    let problems = Problems::default();
-    let node = Node::file(&root, &problems);
-
-    if node.has("study") {
-        let worker = super::study::read(node, None, &std::collections::BTreeMap::new())
-            .map(|(_, worker, _)| worker);
-        return Some(worker.unwrap_or_default());
-    }
-    node.get("worker").map(read)
+/// manifest need not be valid; [`check`](super::check) reports its problems. The worker of a missing plug-in is empty.
+pub fn worker(text: &str, plugins: Plugins<'_>) -> Option<Worker> {
+    plugin::inspect(text, |file| {
+        let mut needed = plugin::needed(file, plugins).into_iter();
+        let derived = needed.find_map(|plugin| plugin.worker(file));
+        // A file without experiments relies on its plug-in to derive them, and their worker.
+        let is_derived = plugin::has_table(file) && !file.has("experiment");
+        let declared = || file.get("worker").map(read);
+        derived
+            .or_else(declared)
+            .or_else(|| is_derived.then(Worker::default))
+    })
 }
 
 pub(super) fn read(node: Node<'_>) -> Worker {

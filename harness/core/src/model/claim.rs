@@ -195,12 +195,12 @@ impl Criterion {
     }
 
     /// Returns whether the whole interval lies above a number.
-    pub(crate) fn lies_above(&self, value: f64) -> bool {
+    pub fn lies_above(&self, value: f64) -> bool {
         value < self.low || self.open && self.low.is_finite() && value <= self.low
     }
 
     /// Returns whether the whole interval lies below a number.
-    pub(crate) fn lies_below(&self, value: f64) -> bool {
+    pub fn lies_below(&self, value: f64) -> bool {
         value > self.high || self.open && self.high.is_finite() && value >= self.high
     }
 }

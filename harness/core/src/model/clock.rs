@@ -8,7 +8,7 @@ pub const SECONDS: &str = "seconds";
 /// The meaning of [`SECONDS`] in an experiment.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Seconds {
-    /// It is no running time: the experiment has a metric of that name, or belongs to a race or a study.
+    /// It is no running time: the experiment has a metric of that name, or the manifest has a plug-in's table.
     #[default]
     Unavailable,
     /// It is the running time, which this run does not measure.

@@ -8,6 +8,7 @@ use crate::axes::Axes;
 use crate::record::Records;
 use crate::seeds::Scope;
 use crate::size::{PerSize, Size};
+use crate::stored_names;
 use crate::value::Value;
 
 /// The metrics that an experiment's claims, figures and tables may name.
@@ -23,13 +24,13 @@ impl Declared {
     /// Drops the metrics that are not declared, and returns the declared ones that were not recorded.
     ///
     /// Scalars named `GROUP:NAME` are kept without a declaration. They describe one cell, such as the
-    /// setting that a race chose, and cannot be named by claims. So are the other readings of a study's log.
+    /// setting that tuning chose, and cannot be named by claims. So are the other readings of a script's log.
     pub fn pick(&self, records: &mut Records) -> Vec<&str> {
         records
             .scalars
             .retain(|name, _| name.contains(':') || self.scalars.binary_search(name).is_ok());
         records.curves.retain(|name, _| {
-            name.starts_with(super::Study::READING) || self.curves.binary_search(name).is_ok()
+            name.starts_with(stored_names::READING) || self.curves.binary_search(name).is_ok()
         });
 
         let scalars = self

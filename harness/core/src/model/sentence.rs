@@ -133,7 +133,7 @@ impl Quantity {
 
 /// Splits a sentence into text and references, or returns an error message. Escaped braces stay text, and so do those in
 /// code, formulas and addresses, until [`Sentence::resolved`] knows the manifest's results.
-pub(crate) fn parse(text: &str) -> Result<Sentence, String> {
+pub fn parse(text: &str) -> Result<Sentence, String> {
     let spans = markdown::spans(text);
     let mut pieces = Vec::new();
     let mut done = 0;

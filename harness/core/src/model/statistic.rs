@@ -100,7 +100,7 @@ impl Statistic {
     }
 
     /// Returns the reading, if the statistic reads one value of each run.
-    pub(crate) const fn reading(&self) -> Option<&Reading> {
+    pub const fn reading(&self) -> Option<&Reading> {
         match self {
             Self::Value(reading)
             | Self::SlopeOverAxis { reading, .. }

@@ -10,21 +10,23 @@
 
 mod sample;
 
-pub(crate) use self::sample::{MIN_RUNS, Method, Sample};
+pub(crate) use self::sample::Method;
+pub use self::sample::{Difference, MIN_RUNS, Sample};
 use super::{Interval, replicates_for_mean, student_t_quantile};
 
 /// The settings of one method.
 #[derive(Clone, Debug)]
-pub(crate) struct Side {
-    pub(crate) samples: Vec<Sample>,
+pub struct Side {
+    /// The runs of each setting.
+    pub samples: Vec<Sample>,
     /// The index of the best mean, among the settings that never diverged if there are any.
-    pub(crate) chosen: usize,
+    pub chosen: usize,
     is_fixed: bool,
 }
 
 impl Side {
     /// Returns `None` if there are no samples.
-    pub(crate) fn new(samples: Vec<Sample>) -> Option<Self> {
+    pub fn new(samples: Vec<Sample>) -> Option<Self> {
         // If every setting has runs that miss a target, the one with the most arrivals and the fewest divergences is best.
         let progress = |sample: &Sample| {
             let curves = sample.curves.as_ref().filter(|_| sample.diverged > 0)?;
@@ -53,7 +55,8 @@ impl Side {
         }
     }
 
-    pub(crate) fn best(&self) -> &Sample {
+    /// Returns the runs of the chosen setting.
+    pub fn best(&self) -> &Sample {
         &self.samples[self.chosen]
     }
 

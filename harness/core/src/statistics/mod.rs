@@ -4,9 +4,8 @@
 //! infinities are valid inputs. The routines are tested against known values and `statrs`, and simulations check their
 //! coverage and the rates of false verdicts.
 
-pub(crate) mod best;
+pub mod best;
 mod intervals;
-pub(crate) mod signed_rank;
 
 pub use harness_numerics::line::{Line, fit_line};
 pub use harness_numerics::statistics::{median, quantile};

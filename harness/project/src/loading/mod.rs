@@ -7,7 +7,7 @@ use std::sync::{Arc, PoisonError};
 
 use anyhow::Result;
 use harness_core::Paper;
-use harness_core::manifest::{self, ExperimentSpec, Manifest, ManifestKind, Options};
+use harness_core::manifest::{self, ExperimentSpec, Manifest, Options};
 use harness_scheduler::{Datasets, par_map};
 
 use crate::error::{UsageError, unknown, usage_error};
@@ -24,7 +24,8 @@ impl Project {
         for paper in self.named_papers(slugs)? {
             let file = self.manifest_file(paper.slug);
             let text = whole_manifest(&file).unwrap_or_default();
-            let is_runnable = !paper.experiments.is_empty() || manifest::worker(&text).is_some();
+            let is_runnable =
+                !paper.experiments.is_empty() || manifest::worker(&text, &self.tables()).is_some();
             match toml::from_str::<Outline>(&text) {
                 Ok(outline) if is_runnable => outlines.push((paper.slug, outline.completed())),
                 _ => unreadable.push(paper.slug.to_owned()),
@@ -108,16 +109,15 @@ impl Project {
         Ok(loaded)
     }
 
-    /// Adds what the pages show from outside the manifest: the example, and a race's optional datasets.
+    /// Adds what the pages show from outside the manifest: the example, and a leaderboard's optional datasets.
     fn attach_other_files(&self, manifest: &mut Manifest) {
         let example = self
             .manifest_file(&manifest.paper.slug)
             .with_file_name("EXAMPLE.md");
         manifest.paper.example = fs::read_to_string(example).unwrap_or_default();
-        if let ManifestKind::Race(race) = &mut manifest.kind
-            && !race.is_recorded
-        {
-            race.optional_datasets = self.optional_datasets(&manifest.experiments);
+        let properties = manifest.properties();
+        if properties.leaderboard.is_some() && !properties.has_recorded_results {
+            manifest.optional_datasets = self.optional_datasets(&manifest.experiments);
         }
     }
 
@@ -185,9 +185,8 @@ impl Project {
         );
         let mut loaded = parsed.or_else(usage_error)?;
 
-        // The named runs of early releases store a race's manifest without `[race]`.
-        if loaded.manifest.kind == ManifestKind::Paper && loaded.manifest.paper.topic == "Races" {
-            Arc::make_mut(&mut loaded.manifest).kind = ManifestKind::Race(Box::default());
+        for table in self.tables() {
+            table.adopt(Arc::make_mut(&mut loaded.manifest));
         }
         Ok(loaded)
     }
@@ -209,13 +208,15 @@ impl Project {
         ))
     }
 
-    /// Validates a paper's manifest, and completes it with the runs of its study's table if it has one.
+    /// Validates a paper's manifest, and completes it with the runs of its imported table if it has one.
     pub(crate) fn check_manifest(
         &self,
         paper: &Paper,
         options: Options<'_>,
     ) -> Result<Manifest, String> {
         let file = self.manifest_name(paper.slug);
+        let plugins = &self.tables();
+        let options = Options { plugins, ..options };
         let check = |options| {
             manifest::check(paper, &file, options).map_err(|problems| problems.to_string())
         };

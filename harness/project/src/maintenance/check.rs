@@ -119,7 +119,8 @@ impl Checked {
             !(is_benchmark || paper.manifest.is_draft() || paper.manifest.has_leaderboard());
         if has_requirements && is_reproduction {
             self.problems.extend(requirements::unmet(project, paper));
-        } else if let Err(diagnostics) = manifest::evidence(&paper.paper, &file) {
+        } else if let Err(diagnostics) = manifest::evidence(&paper.paper, &file, &project.tables())
+        {
             for diagnostic in &diagnostics.0 {
                 self.warnings
                     .push(diagnostic.to_string().replacen("error: ", "warning: ", 1));

@@ -6,7 +6,6 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, Result};
-use harness_core::claims::possible_confirmations;
 use harness_core::seeds::ROOT_SEED;
 use harness_core::{Cell, Size, user_file};
 use harness_report::is_same_file;
@@ -286,8 +285,9 @@ fn own_keys(project: &Project, engine: &Engine, slugs: &[&str]) -> Result<BTreeS
     let work = papers.iter().flat_map(|paper| {
         Size::ALL.map(|size| {
             let mut work = Work::whole(&paper.paper, &paper.manifest, size, ROOT_SEED);
-            work.cells
-                .extend(possible_confirmations(&paper.manifest, size));
+            let audit = paper.manifest.audit();
+            let further = audit.possible_confirmations(&paper.manifest, size);
+            work.cells.extend(further);
             work
         })
     });
@@ -342,9 +342,9 @@ fn keep_variant(
         if request.until_decided {
             paper.all_looks(request);
         } else {
-            paper
-                .cells
-                .extend(possible_confirmations(&paper.manifest, request.size));
+            let audit = paper.manifest.audit();
+            let further = audit.possible_confirmations(&paper.manifest, request.size);
+            paper.cells.extend(further);
         }
     }
     let cells = selection.take_cells();

@@ -18,7 +18,7 @@ pub(crate) fn unmet(project: &Project, paper: &LoadedPaper) -> Vec<String> {
     }
 
     let file = project.manifest_name(slug);
-    let documented = manifest::parse_documented(&file, paper.paper.manifest);
+    let documented = manifest::parse_documented(&file, paper.paper.manifest, &project.tables());
     let diagnostics = documented.err().into_iter().flat_map(|all| all.0);
     let mut problems: Vec<String> = diagnostics.map(|one| one.to_string()).collect();
     for key in missing_keys(&paper.manifest) {

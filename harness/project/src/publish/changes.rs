@@ -89,10 +89,10 @@ impl Baseline {
 
     /// Returns the verdicts that a run must repeat. A claim that lacked its data has none. Neither has a claim that was
     /// rewritten before any commit, as those of a template are.
-    pub(crate) fn verdicts(&self, folder: &Path, is_study: bool) -> Verdicts {
+    pub(crate) fn verdicts(&self, folder: &Path, is_external: bool) -> Verdicts {
         let mut verdicts = parse_verdicts(&self.texts[0]);
         // A study has no template, and its sentences change with any key of a claim.
-        if !self.is_committed && !is_study {
+        if !self.is_committed && !is_external {
             let now = fs::read_to_string(folder.join(FILES[0])).unwrap_or_default();
             let [before, now] = [&self.texts[0], &now].map(|text| parse_texts(text, "says"));
             verdicts.retain(|id, _| now.get(id).is_none_or(|says| before.get(id) == Some(says)));

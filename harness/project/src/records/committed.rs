@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use std::sync::{Arc, PoisonError};
 
 use anyhow::Result;
-use harness_core::claims::{self, Evidence, Measurement};
+use harness_core::claims::{Evidence, Measurement};
 use harness_core::manifest::Manifest;
 use harness_core::seeds::ROOT_SEED;
 use harness_core::{Cell, Size, grid};
@@ -138,7 +138,7 @@ pub(crate) fn expected_cells(
 ) -> Vec<Cell> {
     let mut cells = grid::cells(manifest, size);
     if manifest.runs_script() {
-        cells.extend(claims::confirmations(manifest, size, measurements));
+        cells.extend(manifest.audit().confirmations(manifest, size, measurements));
     }
     cells.sort();
     cells

@@ -63,7 +63,7 @@ pub(crate) fn read_in(directory: &Path, folder: &Path) -> Option<String> {
 }
 
 /// Parses the text of an earlier manifest; `None` if it is invalid.
-pub(crate) fn parse(slug: &str, text: &str) -> Option<Manifest> {
+pub(crate) fn parse(slug: &str, text: &str, plugins: manifest::Plugins<'_>) -> Option<Manifest> {
     // A manifest without a slug takes it from its folder.
-    manifest::parse(&format!("{slug}/paper.toml"), text).ok()
+    manifest::parse_with(&format!("{slug}/paper.toml"), text, plugins).ok()
 }

@@ -3,7 +3,9 @@
 use std::path::PathBuf;
 
 use anyhow::Result;
-use harness_core::manifest::{AxisValues, Extends, Manifest, Options, extends, study};
+use harness_core::manifest::{
+    AxisValues, Extends, Manifest, Options, can_extend, extends, plugin_table,
+};
 use harness_core::{Paper, Size, grid, user_file};
 use harness_scheduler::Datasets;
 
@@ -50,9 +52,11 @@ impl Extension {
     ) -> Result<Manifest> {
         let own = project.manifest_name(paper.slug);
         let path = self.path.display().to_string();
-        if study(&self.text).is_some() {
+        if let Some(table) = plugin_table(&self.text)
+            && !can_extend(table)
+        {
             return usage_error(format!(
-                "{path}: [study] cannot be overridden; edit {own}, or use --set"
+                "{path}: [{table}] cannot be overridden; edit {own}, or use --set"
             ));
         }
 

@@ -156,7 +156,7 @@ impl FinishedRun<'_> {
             &written.folder,
         );
 
-        let committed = baseline.verdicts(&written.folder, selected.manifest.study().is_some());
+        let committed = baseline.verdicts(&written.folder, selected.manifest.has_external_runs());
         let mut paper = PaperRun {
             changed: destination
                 .variants
@@ -366,7 +366,7 @@ fn has_passed(destination: &Destination<'_>, paper: &PaperRun) -> bool {
 
     // The verdicts of a study are expected to change as it is edited.
     let must_keep_verdicts =
-        request.fail_on_change || paper.is_own && paper.manifest.study().is_none();
+        request.fail_on_change || paper.is_own && !paper.manifest.has_external_runs();
     let changed = paper.changed_verdicts();
 
     // Controls say nothing about a method that an edit has broken, and that run fails anyway.

@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 
 use anyhow::Result;
 use harness_core::RunTable;
+use harness_core::manifest::Origin;
 use harness_report::is_same_file;
 use harness_scheduler::Work;
 
@@ -133,12 +134,10 @@ fn collect(project: &Project, request: &ParsedRequest, work: &Work<'_>) -> Resul
         .files
         .extend(files.map(|(path, digest)| (typed_paths::recorded(&path), digest)));
 
-    if let Some(study) = work.manifest.study()
-        && study.is_imported()
-    {
-        // A table is its study's only source.
+    if let Origin::Imported(path) = work.manifest.properties().origin {
+        // An imported table is the only source.
         let table = std::mem::take(&mut inputs.code);
-        inputs.tracked.insert(study.results.clone(), table);
+        inputs.tracked.insert(path.to_owned(), table);
     }
     Ok(inputs)
 }

@@ -90,7 +90,8 @@ impl Selected {
         }
 
         let rows = claims::measure(manifest, self.paper.checks, request.size, runs);
-        let further = claims::confirmations(&self.manifest, request.size, &rows);
+        let audit = self.manifest.audit();
+        let further = audit.confirmations(&self.manifest, request.size, &rows);
         self.cells = cells(&self.manifest, request);
         self.cells.extend(further.iter().cloned());
         further.len()
@@ -241,9 +242,9 @@ fn declare_looks(papers: &mut [Selected], root_seed: u64) -> u64 {
     for paper in papers {
         // A script's runs are too costly to discard. Its further looks have an error rate of their own, as its
         // confirmations do.
-        let is_study = paper.manifest.study().is_some();
+        let is_external = paper.manifest.has_external_runs();
         let has_new_looks = paper.manifest.declare_looks(DEFAULT_LOOKS);
-        needs_new_streams |= has_new_looks && !is_study;
+        needs_new_streams |= has_new_looks && !is_external;
     }
 
     // The ordinary run has already used the whole error rate on its streams.

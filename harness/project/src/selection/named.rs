@@ -127,7 +127,7 @@ pub(crate) fn has_reported_cells(
     let slug = selected.paper.slug;
     let listed: BTreeSet<Cell> = rows.iter().map(|row| row.cell(slug)).collect();
     // A sequential run selects only its first look, and a study only its grid.
-    let may_list_more = request.until_decided || selected.manifest.study().is_some();
+    let may_list_more = request.until_decided || selected.manifest.has_external_runs();
     (may_list_more || listed.len() == selected.cells.len())
         && selected.cells.iter().all(|cell| listed.contains(cell))
 }

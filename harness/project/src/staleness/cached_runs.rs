@@ -6,7 +6,7 @@ use std::path::PathBuf;
 
 use anyhow::Result;
 use harness_core::claims::Finding;
-use harness_core::manifest::Study;
+use harness_core::stored_names;
 use harness_core::{Cell, Run, RunTable, Size};
 use harness_report::{CellRow, Context, Provenance, Report, code, read_runs};
 use harness_scheduler::source::is_code;
@@ -59,7 +59,7 @@ pub(super) fn add_changes(
     if let Some(inputs) = &inputs {
         if has_produced
             && !is_stale(changes)
-            && (recorded.definition.is_none() || has_same_keys(paper, inputs))
+            && (recorded.definition.is_none() || has_same_keys(project, paper, inputs))
             && let Some(from_cells) = own.of_program(inputs)?
         {
             changes.retain(|change| !matches!(change, Change::Unknown(Folder(_) | PrivateFiles)));
@@ -179,7 +179,7 @@ impl OwnReport<'_> {
         for table in fresh.tables.values_mut() {
             table
                 .rows
-                .retain(|row| !row.metric.starts_with(Study::NOTE));
+                .retain(|row| !row.metric.starts_with(stored_names::NOTE));
         }
         other_numbers(&fresh, &stored)
     }
@@ -208,9 +208,16 @@ fn has_same_code(project: &Project, slug: &str, inputs: &Inputs, recorded: &File
 }
 
 /// Returns whether a run started its program, and read the output, as the manifest does now.
-fn has_same_keys(paper: &LoadedPaper, inputs: &Inputs) -> bool {
+fn has_same_keys(project: &Project, paper: &LoadedPaper, inputs: &Inputs) -> bool {
     let keys = |definition: Option<Definition>| definition.map(|definition| definition.keys);
-    let earlier = || Definition::parse(paper.slug(), &inputs.manifest, Size::Quick);
+    let earlier = || {
+        Definition::parse(
+            paper.slug(),
+            &inputs.manifest,
+            Size::Quick,
+            &project.tables(),
+        )
+    };
     inputs.manifest == paper.paper.manifest
         || keys(earlier()) == keys(Definition::of(&paper.manifest, Size::Quick))
 }
@@ -235,11 +242,11 @@ pub(super) fn of_cells(
 
     let cached = with_saved_runs(project, &mut engine, &work)?;
     if let Some(cause) = cached.cause() {
-        let is_study = work.manifest.study().is_some();
+        let is_external = work.manifest.has_external_runs();
         return Ok(match has_only_other_variables(project, &work) {
             Some(true) => Some(vec![Change::Environment(cause)]),
             // No input of a run has changed. The cache only lacks something, such as the repetition of the first run.
-            None if is_study => None,
+            None if is_external => None,
             _ => Some(vec![Change::CachedRuns(cause)]),
         });
     }

@@ -80,7 +80,7 @@ pub(crate) fn report_changes(
         Ok(report) => report,
         Err(error) => return Ok(vec![record::conflict(&folder).ok_or(error)?]),
     };
-    let mut recorded = match Record::read(&folder, paper.slug()) {
+    let mut recorded = match Record::read(project, &folder, paper.slug()) {
         Ok(record) => record.with_cells(&paper.manifest, &report),
         // It is better to restore this record than to run a Rust paper for hours.
         Err(error) if size == Size::Paper && paper.manifest.worker.is_none() => return Err(error),

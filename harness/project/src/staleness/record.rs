@@ -22,6 +22,7 @@ use crate::records::file_state::{FileDigests, RECORD_FILE};
 use crate::records::inputs::Inputs;
 use crate::records::manifest_copy::{self, data_digest};
 use crate::staleness::smoke::{SMOKE_FILE, SmokeDigests};
+use crate::workspace::Project;
 
 /// All files from which a record is read.
 pub(crate) const FILES: [&str; 4] = [
@@ -56,7 +57,7 @@ pub(crate) struct Record {
 
 impl Record {
     /// Reads the record of a paper's own report, without its cells.
-    pub(crate) fn read(folder: &Path, slug: &str) -> Result<Self> {
+    pub(crate) fn read(project: &Project, folder: &Path, slug: &str) -> Result<Self> {
         let file = RecordFile::read(folder)?.unwrap_or_default();
         let mut record = Self {
             definition: file.definition,
@@ -76,8 +77,8 @@ impl Record {
             record.results = SmokeDigests::read(folder)?;
             record.versions = provenance.toolchain;
 
-            if let Some(manifest) =
-                manifest_copy::read(folder).and_then(|text| manifest_copy::parse(slug, &text))
+            if let Some(manifest) = manifest_copy::read(folder)
+                .and_then(|text| manifest_copy::parse(slug, &text, &project.tables()))
             {
                 record.definition = Definition::of(&manifest, Size::Paper);
                 record.command = file.command.or_else(|| command_digest(&manifest));
@@ -87,9 +88,9 @@ impl Record {
     }
 
     /// Returns the record of a variant, without its cells.
-    pub(crate) fn of_variant(inputs: &Inputs, slug: &str, size: Size) -> Self {
+    pub(crate) fn of_variant(project: &Project, inputs: &Inputs, slug: &str, size: Size) -> Self {
         let mut record = Self {
-            definition: Definition::parse(slug, &inputs.manifest, size),
+            definition: Definition::parse(slug, &inputs.manifest, size, &project.tables()),
             files: Some(inputs.files.clone()),
             ..Self::default()
         };

@@ -12,7 +12,9 @@ use crate::workspace::layout::{COMMITTED, recorded_file};
 use crate::workspace::{LoadedPaper, Project};
 
 fn is_recorded(paper: &LoadedPaper, size: Size) -> bool {
-    COMMITTED.contains(&size) && paper.manifest.race().is_some_and(|race| race.is_recorded)
+    COMMITTED.contains(&size)
+        && paper.manifest.has_leaderboard()
+        && paper.manifest.properties().has_recorded_results
 }
 
 /// Reads a race's recorded results, whatever sources they hold for.

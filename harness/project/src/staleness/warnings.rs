@@ -178,7 +178,7 @@ fn variant_changes(
     };
 
     let [before, now] =
-        [&recorded, &current].map(|inputs| Record::of_variant(inputs, slug, request.size));
+        [&recorded, &current].map(|inputs| Record::of_variant(project, inputs, slug, request.size));
     let mut changes = changes(&before, &now);
     changes.retain(|change| match change {
         Change::Setup(name) | Change::Measurement(name) => {

@@ -83,7 +83,7 @@ impl<'a> ManifestEditor<'a> {
         }
 
         let question_index = base.experiments.len();
-        add_own_experiment(&mut base, &original.paper, request, &datasets);
+        add_own_experiment(project, &mut base, &original.paper, request, &datasets);
         let question = base
             .experiments
             .get(question_index)
@@ -247,6 +247,7 @@ fn is_own_comparison(manifest: &Manifest, experiment: &str) -> bool {
 
 /// Adds the experiment of `[own-data]`, if the request replaces its dataset and selects it.
 fn add_own_experiment(
+    project: &Project,
     manifest: &mut Manifest,
     paper: &Paper,
     request: &ParsedRequest,
@@ -256,7 +257,7 @@ fn add_own_experiment(
         let extension = request.with.as_ref().map(|with| with.text.as_str());
         manifest
             .experiments
-            .extend(own_experiment(paper, extension));
+            .extend(own_experiment(paper, extension, &project.tables()));
     }
 }
 

@@ -3,10 +3,10 @@
 use std::any::Any;
 
 use anyhow::Result;
-use harness_core::manifest::Manifest;
+use harness_core::manifest::{self, Manifest, plugin_table};
 
 use super::Project;
-use super::plugin::{Entries, EntrySupport, Hooks, Plugin, declared_table, find, parsed_table};
+use super::plugin::{Entries, EntrySupport, Hooks, Plugin, find};
 use crate::error::{UsageError, usage_error};
 
 impl Project {
@@ -14,15 +14,21 @@ impl Project {
         &self.config.plugins
     }
 
+    /// Returns the readers of the plug-ins' tables.
+    pub(crate) fn tables(&self) -> Vec<&'static dyn manifest::Plugin> {
+        super::plugin::tables(self.plugins())
+    }
+
     /// Returns the plug-in of a manifest; `None` for a plain paper.
     pub fn plugin(&self, manifest: &Manifest) -> Option<&'static dyn Plugin> {
-        find(self.plugins(), parsed_table(manifest)?)
+        let key = manifest.table_key().filter(|_| !manifest.is_paper())?;
+        find(self.plugins(), key)
     }
 
     /// Returns the hooks of a paper's plug-in.
     pub(crate) fn hooks(&self, slug: &str) -> Option<&'static dyn Hooks> {
         let paper = self.papers().iter().find(|paper| paper.slug == slug)?;
-        find(self.plugins(), declared_table(paper.manifest)?)?.hooks()
+        find(self.plugins(), plugin_table(paper.manifest)?)?.hooks()
     }
 
     /// Returns the steps that run a request's entries in this paper.
@@ -77,6 +83,6 @@ impl Project {
 
     /// Returns the table of a manifest that none of the plug-ins reads.
     fn unread_table(&self, manifest: &str) -> Option<&'static str> {
-        declared_table(manifest).filter(|key| find(self.plugins(), key).is_none())
+        plugin_table(manifest).filter(|key| find(self.plugins(), key).is_none())
     }
 }

@@ -23,7 +23,7 @@ pub(crate) fn of_manifest(project: &Project, slug: &str) -> Vec<String> {
     edited(project, &[folder(project, slug).join("**/*.toml")], &[])
 }
 
-/// Returns the edited sources. Those of a study include the files that its command names, and the `tracked` ones.
+/// Returns the edited sources. Those of a script include the files that its command names, and the `tracked` ones.
 pub(crate) fn of_code<'a>(
     project: &Project,
     manifest: &'a Manifest,
@@ -41,10 +41,10 @@ pub(crate) fn of_code<'a>(
     };
 
     let mut patterns = Vec::new();
-    if let Some(study) = manifest.study() {
-        folder.push(&study.folder);
+    if let Some(subfolder) = manifest.properties().folder {
+        folder.push(subfolder);
         patterns.extend(
-            study
+            worker
                 .command
                 .iter()
                 .chain(tracked)

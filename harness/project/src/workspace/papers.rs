@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use std::sync::{Arc, OnceLock};
 
 use anyhow::Result;
-use harness_core::manifest::{Worker, extends, join_files, worker};
+use harness_core::manifest::{Plugins, Worker, extends, join_files, plugin_table, worker};
 use harness_core::{Paper, user_file};
 use harness_scheduler::source::Sources;
 use harness_scheduler::{Program, Store};
@@ -14,7 +14,7 @@ use harness_scheduler::{Program, Store};
 use crate::error::usage_error;
 use crate::workspace::config::Config;
 use crate::workspace::layout::{COLLECTIONS, COMMITTED};
-use crate::workspace::plugin::{self, Plugin, declared_table};
+use crate::workspace::plugin::{self, Plugin};
 
 /// The papers of a project.
 #[derive(Debug)]
@@ -67,7 +67,9 @@ impl Papers {
             .find(|paper| is_subfolder && folder.ends_with(paper.slug));
         let is_crate = compiled.is_some() || (is_subfolder && folder.join("Cargo.toml").exists());
 
-        let slug = if let Some((paper, worker)) = external(folder, is_crate) {
+        let slug = if let Some((paper, worker)) =
+            external(folder, is_crate, &plugin::tables(&self.plugins))
+        {
             self.all.push(paper);
             self.workers.push((paper.slug, worker));
             paper.slug
@@ -95,7 +97,7 @@ impl Papers {
             let is_replaced = self.workers.iter().any(|(slug, _)| *slug == paper.slug);
             // Projects from before a plug-in existed have no folders for its papers.
             let is_absent =
-                !self.folders.contains_key(paper.slug) && declared_table(paper.manifest).is_some();
+                !self.folders.contains_key(paper.slug) && plugin_table(paper.manifest).is_some();
             if !is_replaced && !is_absent {
                 self.all.push(**paper);
             }
@@ -140,7 +142,7 @@ impl Papers {
                 let folder = self.folder(slug);
                 let paper = self.all.iter().find(|paper| paper.slug == *slug);
                 let source = paper.and_then(|paper| {
-                    let plugin = plugin::find(&self.plugins, declared_table(paper.manifest)?)?;
+                    let plugin = plugin::find(&self.plugins, plugin_table(paper.manifest)?)?;
                     plugin.open_source(paper, &folder, worker, &filter)
                 });
                 Arc::new(match source {
@@ -184,7 +186,7 @@ pub(crate) fn is_project(folder: &Path) -> bool {
         .any(|name| folder.parent().is_some_and(|parent| parent.ends_with(name)));
     let is_crate = is_member && folder.join("Cargo.toml").exists();
     let mut below = folders(folder).into_iter();
-    below.any(|below| below != folder || external_manifest(&below, is_crate).is_some())
+    below.any(|below| below != folder || external_manifest(&below, is_crate, &[]).is_some())
 }
 
 /// Returns the folders with a manifest: the root and those in its collections.
@@ -201,7 +203,11 @@ fn folders(root: &Path) -> Vec<PathBuf> {
 
 /// Returns the manifest in a folder if it names a worker. A malformed one counts too, so that loading the paper
 /// reports what is wrong with the file. That of a paper's crate is usually not parsed here.
-fn external_manifest(folder: &Path, is_crate: bool) -> Option<(String, Worker)> {
+fn external_manifest(
+    folder: &Path,
+    is_crate: bool,
+    plugins: Plugins<'_>,
+) -> Option<(String, Worker)> {
     let bytes = user_file::read(&folder.join("paper.toml").to_string_lossy());
     let decoded = bytes.as_deref().ok().map(user_file::decoded);
     let is_text = matches!(decoded, Some(Ok(_)));
@@ -213,7 +219,7 @@ fn external_manifest(folder: &Path, is_crate: bool) -> Option<(String, Worker)> 
         Some(Ok(text)) => text.to_owned(),
         _ => String::from_utf8_lossy(bytes.as_deref().unwrap_or_default()).into_owned(),
     };
-    let worker = worker(&text);
+    let worker = worker(&text, plugins);
     (worker.is_some() || !is_text || !is_crate && is_malformed(&text))
         .then(|| (text, worker.unwrap_or_default()))
 }
@@ -263,8 +269,8 @@ fn may_name_worker(text: &str) -> bool {
 }
 
 /// Returns the paper in a folder if it has an external worker.
-fn external(folder: &Path, is_crate: bool) -> Option<(Paper, Worker)> {
-    let (text, worker) = external_manifest(folder, is_crate)?;
+fn external(folder: &Path, is_crate: bool, plugins: Plugins<'_>) -> Option<(Paper, Worker)> {
+    let (text, worker) = external_manifest(folder, is_crate, plugins)?;
     // Loading the paper reports an included file that cannot be read.
     let read = |name: &str| fs::read_to_string(folder.join(name));
     let text = join_files(text.clone(), read).unwrap_or(text);

@@ -19,8 +19,8 @@ use super::{LoadedPaper, Project};
 ///
 /// A method that is about one paper is called only if that paper has the table. Every default does nothing.
 pub trait Plugin: Debug + Sync {
-    /// Returns the name of the table.
-    fn key(&self) -> &'static str;
+    /// Returns the reader of the table.
+    fn table(&self) -> &'static dyn manifest::Plugin;
 
     /// Returns the parts of a report that it replaces.
     fn report(&self) -> &'static dyn ReportKind;
@@ -184,21 +184,15 @@ pub struct PairCheck {
     pub replaced_claims: Vec<String>,
 }
 
-/// Returns the plug-in's table in the text of a manifest.
-pub(super) fn declared_table(text: &str) -> Option<&'static str> {
-    if manifest::declares_race(text) {
-        return Some("race");
-    }
-    (text.contains("study") && manifest::study(text).is_some()).then_some("study")
-}
-
-/// Returns the plug-in's table in a manifest.
-pub(super) fn parsed_table(manifest: &Manifest) -> Option<&'static str> {
-    let race = manifest.race().map(|_| "race");
-    race.or(manifest.study().map(|_| "study"))
-}
-
 /// Returns the plug-in of a table.
 pub(super) fn find(plugins: &[&'static dyn Plugin], key: &str) -> Option<&'static dyn Plugin> {
-    plugins.iter().copied().find(|plugin| plugin.key() == key)
+    plugins
+        .iter()
+        .copied()
+        .find(|plugin| plugin.table().key() == key)
+}
+
+/// Returns the readers of these plug-ins' tables.
+pub(super) fn tables(plugins: &[&'static dyn Plugin]) -> Vec<&'static dyn manifest::Plugin> {
+    plugins.iter().map(|plugin| plugin.table()).collect()
 }

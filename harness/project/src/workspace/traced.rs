@@ -72,7 +72,7 @@ fn map_tasks<T>(
     let mut answers = Vec::new();
     for cell in &work.cells {
         let mut task = Task::new(cell, experiment, &store, work.root_seed);
-        task.study = work.manifest.study();
+        task.table = work.manifest.table.as_deref();
         answers.push(ask(source, &task));
     }
     answers

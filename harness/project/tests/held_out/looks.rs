@@ -27,7 +27,7 @@ fn looks_of(keys: &str, estimand: &str) -> impl Fn(&[f64], &[f64]) -> Vec<Judged
         manifest: text.replace("median", estimand).leak(),
         ..PAPER
     };
-    let manifests = held_out_manifests(&paper, "paper.toml", &[]);
+    let manifests = held_out_manifests(&paper, "paper.toml", &[], &[]);
     let manifest = manifests.expect("it is valid").remove(0);
     let whole = parse("paper.toml", paper.manifest).expect("it is valid");
     let declared = whole.held_out.clone().expect("one problem");

@@ -2,8 +2,9 @@
 
 use anyhow::Result;
 use harness_core::Value;
-use harness_core::manifest::{Manifest, Race};
+use harness_core::manifest::Manifest;
 use harness_project::{RunRequest, usage_error};
+use harness_race_core::Race;
 use kit_race::Entry;
 
 const STEPS_FACTOR: f64 = 8.0;

@@ -10,6 +10,7 @@ use harness_project::plugin::{Entries, EntryInputs, EntrySupport, Hooks};
 use harness_project::{Batch, Project, usage_error};
 use harness_race::entries::cost::seconds;
 use harness_race::entries::{Entrants, unify_scores};
+use harness_race_core::RaceManifest as _;
 use harness_scheduler::{EngineError, Execution, Plan, Progress};
 use kit_race::Entry;
 

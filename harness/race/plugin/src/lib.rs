@@ -24,6 +24,7 @@ use harness_project::plugin::{EntrySupport, Hooks, PairCheck, Plugin};
 use harness_project::{PaperRun, ParsedRequest, Project, RunRequest};
 pub use harness_race::{Comparison, CurvePoint, Leaderboard, Standing, curves};
 use harness_race::{RaceReport, score_differences};
+use harness_race_core::RacePlugin;
 use harness_report::{Differences, Pair, ReportKind};
 pub use kit_race::Entry;
 
@@ -36,8 +37,8 @@ pub use self::step_times::{step_times, training_code};
 pub struct Races;
 
 impl Plugin for Races {
-    fn key(&self) -> &'static str {
-        "race"
+    fn table(&self) -> &'static dyn harness_core::manifest::Plugin {
+        &RacePlugin
     }
 
     fn report(&self) -> &'static dyn ReportKind {

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::Result;
-use harness_core::manifest::{Race, declares_race};
+use harness_core::manifest::plugin_table;
 use harness_core::shell::quoted;
 use harness_core::{Size, grid};
 use harness_project::plugin::with_digest;
@@ -14,6 +14,7 @@ use harness_project::{
     LoadedPaper, ParsedRequest, Project, RunOutcome, RunRequest, unknown, usage_error, variant_name,
 };
 use harness_race::entries::{Entrant, Entrants, baselines};
+use harness_race_core::{Race, RaceManifest as _};
 use kit_race::Entry;
 use kit_race::entry::Launch;
 use kit_race::names::{RECIPE, short_name};
@@ -81,7 +82,7 @@ pub fn races(project: &Project) -> Vec<&'static str> {
     project
         .papers()
         .iter()
-        .filter(|paper| declares_race(paper.manifest))
+        .filter(|paper| plugin_table(paper.manifest) == Some(Race::KEY))
         .map(|paper| paper.slug)
         .collect()
 }

@@ -5,12 +5,12 @@ use std::sync::atomic::AtomicBool;
 
 use anyhow::Result;
 use harness_core::Cell;
-use harness_core::manifest::Race;
 use harness_core::seeds::ROOT_SEED;
 use harness_project::selection::{Selected, select};
 use harness_project::{ParsedRequest, Project, RunRequest, own_data, usage_error};
 use harness_race::entries::cost::{steps, text};
 use harness_race::entries::{Cost, Entrant, Entrants};
+use harness_race_core::{Race, RaceManifest as _};
 use harness_scheduler::{BuildFacts, Engine, Options, Work};
 use kit_race::Entry;
 use kit_race::entry::Probe;

@@ -4,13 +4,13 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use anyhow::Result;
-use harness_core::manifest::Race;
 use harness_core::seeds::ROOT_SEED;
 use harness_core::{Cell, Run};
 use harness_project::plugin::read_recorded;
 use harness_project::{PaperRun, ParsedRequest, Project, own_data};
 use harness_race::entries::cost::{number, text};
 use harness_race::{StepTime, StepTimes};
+use harness_race_core::{Race, RaceManifest as _};
 use harness_scheduler::{Identity, Work};
 use kit_race::names::{DIVERGED, FURTHER_RUNS, INITIAL_LOSS, Scalar, TUNED_ONCE};
 use kit_race::workload::{RunResult, result_key};

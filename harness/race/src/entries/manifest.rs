@@ -1,10 +1,11 @@
 //! Enters a user's methods and problem in a race's manifest.
 
 use harness_core::manifest::{
-    At, Claim, Combine, Comparison, Criterion, Estimand, Manifest, ManifestKind, Race, Reading,
-    Selection, Statistic, Test, override_axis, prune_references, restrict,
+    At, Claim, Combine, Comparison, Criterion, Estimand, Manifest, Reading, Selection, Statistic,
+    Test, override_axis, prune_references, restrict,
 };
 use harness_core::{Axes, Size, Value};
+use harness_race_core::{Race, RaceManifest as _};
 use kit_race::names::{RECIPE, SCORE};
 
 use super::entrants::{Entrant, Entrants};
@@ -180,6 +181,6 @@ fn replace_problems(
     }
 
     describe_problem(manifest, &mut race, problem);
-    manifest.kind = ManifestKind::Race(race.into());
+    manifest.set_race(race);
     Ok(())
 }

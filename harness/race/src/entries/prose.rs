@@ -1,6 +1,7 @@
 //! The text that the page of a race with a user's entries shows in place of the race's own.
 
-use harness_core::manifest::{Manifest, Race};
+use harness_core::manifest::Manifest;
+use harness_race_core::Race;
 use harness_report::code;
 use kit_race::names::METRIC;
 

@@ -134,7 +134,7 @@ fn claim_tables(results: &Results<'_>) -> [(&'static str, DataFrame); 2] {
     ]
 }
 
-/// Returns a paper's grids, with the settings that an experiment, a study's claims or `[own-data]` have tuned.
+/// Returns a paper's grids, with the settings that an experiment, its claims or `[own-data]` have tuned.
 fn grids<'a>(manifest: &'a Manifest, size: Size, table: &RunTable) -> runs::Grids<'a> {
     let mut grids = runs::Grids::new(manifest, size);
     grids.real_axes.clone_from(&manifest.real_axes);
@@ -159,7 +159,7 @@ fn grids<'a>(manifest: &'a Manifest, size: Size, table: &RunTable) -> runs::Grid
     grids
 }
 
-/// Returns the grid points of a study, without the candidates that the tuning of no claim has chosen.
+/// Returns the grid points of an experiment, without the candidates that the tuning of no claim has chosen.
 fn unrejected(
     manifest: &Manifest,
     size: Size,
@@ -177,7 +177,7 @@ fn unrejected(
         .collect();
 
     // A setting has all folds.
-    let fold = manifest.study().and_then(|study| study.fold_axis());
+    let fold = manifest.properties().fold_axis;
     let fold = Vec::from_iter(fold.map(|axis| axis.name.clone()));
     let mut points = grid::points(spec, size);
     points.retain(|point| {

@@ -40,10 +40,8 @@ pub(super) fn optional_datasets<'a>(
     // The empty name holds the experiment's own minimum size.
     names.remove("");
 
-    if let Some(race) = results.manifest.race()
-        && size >= Size::Paper
-    {
-        names.extend(race.optional_datasets.iter().cloned());
+    if results.manifest.has_leaderboard() && size >= Size::Paper {
+        names.extend(results.manifest.optional_datasets.iter().cloned());
     }
     Vec::from_iter(names).join(" ")
 }

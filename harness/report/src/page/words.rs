@@ -182,7 +182,7 @@ fn format_estimate(manifest: &Manifest, part: &Part, format: &Format) -> String 
     if matches!(part.estimand, Estimand::Mean | Estimand::Median) {
         let numbers = [part.estimate, part.low, part.high];
         let is_finite = numbers.iter().all(|x| x.is_finite());
-        if manifest.study().is_some() && is_finite && matches!(format, Format::Plain) {
+        if manifest.has_own_summary() && is_finite && matches!(format, Format::Plain) {
             return with_limits(numbers, [part.criterion.low, part.criterion.high]);
         }
         if let Some(text) = with_interval(format, numbers) {

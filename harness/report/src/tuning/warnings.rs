@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use harness_core::claims::{At, Claim, Concern, Statistic, Test, Verdict};
-use harness_core::manifest::{ExperimentSpec, Manifest, Study};
+use harness_core::manifest::{ExperimentSpec, Manifest};
 use harness_core::tuning::{Quantity, is_pilot};
 use harness_core::{Axes, Outcome, Size, Value};
 
@@ -95,9 +95,10 @@ pub(super) fn describe_open_edges(manifest: &Manifest, remarks: &[Remark]) -> (S
     let mut axes: BTreeMap<String, Vec<&Remark>> = BTreeMap::new();
     for remark in remarks {
         if let Cause::Edge(axis) = &remark.cause {
-            let name = match manifest.study() {
-                Some(_) => axis.clone(),
-                None => format!("{axis} in {}", code(&remark.experiment)),
+            let name = if manifest.has_external_runs() {
+                axis.clone()
+            } else {
+                format!("{axis} in {}", code(&remark.experiment))
             };
             axes.entry(name).or_default().push(remark);
         }
@@ -136,8 +137,8 @@ pub(super) fn sentences(
 
     let warning = |((experiment, cause), remarks): ((&str, &Cause), Vec<&Remark>)| {
         let mut text = sentence(cause, claim, &remarks);
-        if manifest.study().is_some() {
-            // A study has one experiment, and each of its sentences starts with a plain word.
+        if manifest.has_external_runs() {
+            // A script or table is the only experiment, and each sentence starts with a plain word.
             text[..1].make_ascii_uppercase();
         } else {
             text = format!("In {}, {text}", code(experiment));
@@ -275,19 +276,15 @@ impl Wording<'_> {
 
     /// Returns an axis's name as the manifest spells it.
     fn axis<'n>(&'n self, name: &'n str) -> &'n str {
-        let mut fields = self
-            .manifest
-            .study()
-            .into_iter()
-            .flat_map(|study| &study.axes);
+        let mut fields = self.manifest.properties().axes.iter();
         let field = fields.find(|field| field.name == name);
         field.map_or(name, |field| &field.column)
     }
 
     /// Returns the values of a point that distinguish its setting, which are none of the `tuned` ones.
     fn setting(&self, point: &Axes, tuned: &[String]) -> Axes {
-        // All tasks of a study share one grid.
-        let task = self.manifest.study().and_then(Study::task_axis);
+        // All tasks share one grid.
+        let task = self.manifest.properties().task_axis;
         let task = Vec::from_iter(task.map(|axis| axis.name.clone()));
         let setting = point.without(tuned).without(&task);
         let varies = |(axis, value): &(&str, &Value)| {
@@ -329,7 +326,7 @@ impl Wording<'_> {
     ) -> Remark {
         let subject = self.candidate(profile, best);
         let earlier = ranking.and_then(|it| Some((it, it.earlier_point()?)));
-        // A study chooses on the runs and at the step that it judges, so only a divergence can mislead it.
+        // Only a divergence can mislead a claim that chooses on the runs and at the step that it judges.
         let (cause, remedy) = if profile.is_ruled_out(best) || self.manifest.tunes_in_claims() {
             (Cause::RuledOut, naming)
         } else if let Some((ranking, at)) = earlier {

@@ -1,9 +1,10 @@
 //! The warnings about tuning, on losses that are formulas.
 
-use harness_core::manifest::parse;
+use harness_core::manifest::parse_with;
 use harness_core::run::{Curve, Records};
 use harness_core::{Cell, Outcome, Run, RunTable, Size, Value, grid};
 use harness_report::{Context, Origin, PaperReport, Results, tuning_warnings};
+use harness_study_core::StudyPlugin;
 use libm::{exp, log10};
 
 const RATIO: &str = r#"ratio = "loss", numerator = { method = "new" }, denominator = { method = "old" }, below = 1"#;
@@ -98,7 +99,8 @@ fn run(cell: Cell, old: Loss) -> Run {
 /// Returns the verdict, followed by the warnings and the concern that withholds it. The first page has the warnings too.
 fn check(body: &str, old: Loss) -> String {
     let text = format!("schema = 2\npaper.title = \"Tuned\"\n{body}\n");
-    let manifest = parse("tuned/paper.toml", &text).unwrap_or_else(|problems| panic!("{problems}"));
+    let manifest = parse_with("tuned/paper.toml", &text, &[&StudyPlugin])
+        .unwrap_or_else(|problems| panic!("{problems}"));
     let cells = grid::cells(&manifest, Size::Quick).into_iter();
     let runs = RunTable::new(cells.map(|cell| run(cell, old)).collect());
     let results = Results::measure(

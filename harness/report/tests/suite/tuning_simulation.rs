@@ -7,11 +7,12 @@
 use std::collections::BTreeMap;
 
 use harness_core::claims::{Verdict, judge_at};
-use harness_core::manifest::parse;
+use harness_core::manifest::parse_with;
 use harness_core::run::Records;
 use harness_core::{Axes, Outcome, Run, RunTable, Size, Value, grid};
 use harness_numerics::random::{standard_normal, uniform, uniform_below, unit};
 use harness_report::{Context, PaperReport, Results, tuning_warnings};
+use harness_study_core::StudyPlugin;
 use libm::{exp, log, pow};
 use rand::SeedableRng as _;
 use rand_chacha::ChaCha8Rng;
@@ -264,8 +265,12 @@ impl Trial {
 
     /// Returns the verdict of the interval alone, whether it has a warning, and whether it is withheld.
     fn judge(&self, rng: &mut ChaCha8Rng) -> (Verdict, bool, bool) {
-        let manifest = parse("simulated/paper.toml", &self.form.manifest(&self.steps))
-            .unwrap_or_else(|problems| panic!("{problems}"));
+        let manifest = parse_with(
+            "simulated/paper.toml",
+            &self.form.manifest(&self.steps),
+            &[&StudyPlugin],
+        )
+        .unwrap_or_else(|problems| panic!("{problems}"));
         let mut luck = BTreeMap::new();
         let runs = grid::cells(&manifest, Size::Quick).into_iter().map(|cell| {
             let luck = *luck

@@ -1,9 +1,10 @@
 //! The warnings about tuning and estimands where a claim reads a target, on curves that are formulas.
 
-use harness_core::manifest::parse;
+use harness_core::manifest::parse_with;
 use harness_core::run::{Curve, Records};
 use harness_core::{Cell, Outcome, Run, RunTable, Size, Value, grid};
 use harness_report::{Context, Origin, PaperReport, Results, tuning_warnings};
+use harness_study_core::StudyPlugin;
 
 const PAPER: &str = r#"[[experiment]]
 name = "runs"
@@ -82,7 +83,8 @@ fn run(cell: Cell, old: Loss) -> Run {
 fn check(body: &str, old: Loss) -> (String, String) {
     let target = "targets.needed = { metric = 'loss', at-most = 0.1 }";
     let text = format!("schema = 2\npaper.title = 'Tuned'\n{target}\n{body}\n");
-    let manifest = parse("tuned/paper.toml", &text).unwrap_or_else(|problems| panic!("{problems}"));
+    let manifest = parse_with("tuned/paper.toml", &text, &[&StudyPlugin])
+        .unwrap_or_else(|problems| panic!("{problems}"));
     let target = &manifest.experiments[0].targets[0];
     let runs = grid::cells(&manifest, Size::Quick).into_iter().map(|cell| {
         let mut run = run(cell, old);

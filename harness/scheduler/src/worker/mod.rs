@@ -21,7 +21,7 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use harness_core::experiment::Runner;
-use harness_core::manifest::{Imported, Worker};
+use harness_core::manifest::{ImportedData, Worker};
 use harness_core::running::CellContext;
 use harness_core::seeds::ROOT_SEED;
 use harness_core::{Cell, CellError, Outcome};
@@ -157,7 +157,7 @@ impl Program {
     }
 
     /// Returns the runs of a study's table, if it could be read.
-    pub fn imported(&self) -> Option<&Imported> {
+    pub fn imported(&self) -> Option<&ImportedData> {
         self.study.as_ref()?.imported()
     }
 

@@ -9,12 +9,13 @@ use std::path::Path;
 
 use anyhow::{Context as _, Result};
 use harness_commands::plugin::{CommandPlugin, PluginCommand, Session, Status, SummaryParts};
-use harness_core::manifest::{Worker, study};
+use harness_core::manifest::Worker;
 use harness_core::{Paper, RunTable, Size};
 use harness_project::plugin::{OpenedSource, Plugin};
 use harness_project::{LoadedPaper, PaperRun, ParsedRequest, Project};
 use harness_report::{ReportError, ReportKind};
 use harness_scheduler::Work;
+use harness_study_core::{StudyPlugin, study};
 use harness_study_report::StudyReport;
 
 pub use self::runs::runs_table;
@@ -24,8 +25,8 @@ pub use self::runs::runs_table;
 pub struct Studies;
 
 impl Plugin for Studies {
-    fn key(&self) -> &'static str {
-        "study"
+    fn table(&self) -> &'static dyn harness_core::manifest::Plugin {
+        &StudyPlugin
     }
 
     fn report(&self) -> &'static dyn ReportKind {

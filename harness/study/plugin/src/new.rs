@@ -7,11 +7,12 @@ use harness_commands::plugin::{
     ATTRIBUTES, Changes, NewStudy, Session, Status, output, typed_program_name,
 };
 use harness_core::diagnostics;
-use harness_core::manifest::{self, Study};
+use harness_core::manifest;
 use harness_core::shell::quoted;
 use harness_core::user_file::excerpt;
 use harness_project::usage_error;
 use harness_study::Proposal;
+use harness_study_core::Study;
 use serde_json::json;
 
 use crate::summary::shortened;

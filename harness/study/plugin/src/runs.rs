@@ -42,7 +42,7 @@ fn list_runs(project: &Project, work: &Work<'_>, table: &RunTable) -> Option<Vec
 
     let runs = table.runs().iter().map(|run| {
         let mut task = Task::new(&run.cell, experiment, &store, work.root_seed);
-        task.study = work.manifest.study();
+        task.table = work.manifest.table.as_deref();
         (task, run)
     });
     source.list(&runs.collect::<Vec<_>>())

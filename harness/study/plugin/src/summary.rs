@@ -4,6 +4,7 @@ use harness_commands::plugin::output;
 use harness_core::claims::Verdict;
 use harness_project::PaperRun;
 use harness_report::Results;
+use harness_study_core::StudyManifest as _;
 use harness_study_report::StudySummary;
 
 const MAX_SETTINGS: usize = 12;

@@ -3,13 +3,13 @@
 
 use std::collections::BTreeMap;
 
-use harness_core::claims::Tuning;
-use harness_core::manifest::{Manifest, Study};
+use harness_core::manifest::Manifest;
 use harness_core::statistics::mean;
 use harness_core::{Axes, Run, Value};
 use harness_formats::axes_text::encode;
 use harness_formats::summaries::{FigureKind, FigureRow, Summary};
 use harness_report::Report;
+use harness_study_core::{Study, Tuning};
 
 use super::bootstrap::{Resampled, aggregates};
 use super::grid::{Grid, TASK_MEANS};

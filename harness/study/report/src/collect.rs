@@ -2,12 +2,14 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use harness_core::manifest::{Figure, Manifest, Study};
+use harness_core::manifest::{Figure, Manifest};
+use harness_core::stored_names;
 use harness_core::{Axes, Run, RunTable, Size};
 use harness_formats::axes_text::{encode, encode_value};
 use harness_formats::reduce::ExperimentRuns;
 use harness_formats::summaries::{FigureRow, TableRow};
 use harness_report::{Report, file_stem};
+use harness_study_core::{Study, StudyManifest as _};
 
 use super::alignment::align;
 use super::mean::{Mean, cost, row};
@@ -51,7 +53,10 @@ pub(crate) fn collect(manifest: &Manifest, size: Size, table: &RunTable, report:
         }
         rows.extend(remark_rows(axes, runs));
         for mixture in mixtures.iter().flatten() {
-            let note = format!("{}No means are shown, because {mixture}.", Study::NOTE);
+            let note = format!(
+                "{}No means are shown, because {mixture}.",
+                stored_names::NOTE
+            );
             rows.push(row(axes, note, 1, 1.0));
         }
         costs.push((axes, cost(&study.metrics[0], means[0])));
@@ -63,8 +68,8 @@ pub(crate) fn collect(manifest: &Manifest, size: Size, table: &RunTable, report:
         rows.extend(runs.find_map(|(axes, run)| {
             let note = format!(
                 "{}Some runs lack a cost: {}.",
-                Study::NOTE,
-                target.fault(study, run)?
+                stored_names::NOTE,
+                study.explain_missing_cost(target, run)?
             );
             Some(row(axes, note, 1, 1.0))
         }));
@@ -103,7 +108,7 @@ fn remark_rows(axes: &Axes, runs: &[&Run]) -> Vec<TableRow> {
     let notes: BTreeSet<_> = runs
         .iter()
         .flat_map(|run| run.records.scalars.keys())
-        .filter(|name| name.starts_with(Study::NOTE))
+        .filter(|name| name.starts_with(stored_names::NOTE))
         .collect();
     for note in notes {
         rows.push(row(axes, note.clone(), 1, 1.0));
@@ -140,7 +145,7 @@ fn curves(figure: &Figure, rows: &[FigureRow], drawn: &[(&Axes, Axes)]) -> Vec<F
 pub(super) fn run_notes(rows: &[TableRow]) -> Vec<String> {
     let notes = rows
         .iter()
-        .filter_map(|row| row.metric.strip_prefix(Study::NOTE));
+        .filter_map(|row| row.metric.strip_prefix(stored_names::NOTE));
     let notes = Vec::from_iter(notes.collect::<BTreeSet<_>>());
     let kinds = notes.chunk_by(|a, b| a.split(' ').take(2).eq(b.split(' ').take(2)));
     kinds

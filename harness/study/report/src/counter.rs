@@ -2,10 +2,11 @@
 
 use std::collections::BTreeSet;
 
-use harness_core::manifest::{Figure, Study};
+use harness_core::manifest::Figure;
 use harness_formats::summaries::TableRow;
 use harness_report::Report;
 use harness_report::figure::Plot;
+use harness_study_core::Study;
 
 use super::mean::row;
 use super::stored::{MEANS, Settings};

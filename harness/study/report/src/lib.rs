@@ -27,6 +27,7 @@ use harness_report::figure::Plot;
 use harness_report::frames::Frames;
 use harness_report::latex::Document;
 use harness_report::{PlotSource, Renderer, Report, ReportError, ReportKind, Results};
+use harness_study_core::StudyManifest as _;
 use minijinja::context;
 
 use self::exhibit::Content;

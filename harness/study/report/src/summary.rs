@@ -1,10 +1,10 @@
 //! The means of a study's settings, and where the numbers come from.
 
 use harness_core::Axes;
-use harness_core::claims::{Claim, Finding, PartState, Verdict, describe_comparison};
-use harness_core::manifest::Study;
+use harness_core::claims::{Claim, Finding, PartState, Verdict};
 use harness_formats::escape::{code, escape_literal};
 use harness_report::Results;
+use harness_study_core::{Study, StudyManifest as _, describe_comparison};
 use minijinja::{Value, context};
 
 use crate::collect::run_notes;

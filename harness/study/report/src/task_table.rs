@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use harness_core::Value;
-use harness_core::manifest::Study;
+use harness_study_core::Study;
 
 use super::aggregate::MAX_METHODS;
 use super::exhibit::{Content, Exhibit, Table};

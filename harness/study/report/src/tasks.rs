@@ -1,10 +1,11 @@
 //! The tables and figures of a study with several tasks.
 
 use harness_core::Axes;
-use harness_core::manifest::{Figure, Study};
+use harness_core::manifest::Figure;
 use harness_report::figure::{Plot, Styles, series_names};
 use harness_report::number::significant;
 use harness_report::{Report, Results};
+use harness_study_core::Study;
 
 use super::aggregate::{AGGREGATES, MAX_METHODS, PROFILES, iqm_name};
 use super::bootstrap::Resampled;

@@ -1,6 +1,7 @@
 //! The headings and phrases that a study's tables and captions share.
 
-use harness_core::manifest::{Field, Study};
+use harness_core::manifest::Field;
+use harness_study_core::Study;
 
 /// The text of an empty cell.
 pub(crate) const MISSING: &str = "–";

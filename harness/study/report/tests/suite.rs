@@ -1,9 +1,10 @@
 //! Tests of a study's page, on curves that are formulas.
 
-use harness_core::manifest::parse;
+use harness_core::manifest::parse_with;
 use harness_core::run::{Curve, Records};
 use harness_core::{Cell, Outcome, Run, RunTable, Size, grid};
 use harness_report::{Context, Origin, Results};
+use harness_study_core::StudyPlugin;
 use harness_study_report::StudyReport;
 
 const MANIFEST: &str = r#"schema = 2
@@ -53,7 +54,8 @@ fn run(cell: Cell) -> Run {
 
 #[test]
 fn the_page_defines_a_target_and_shows_an_unbounded_interval() {
-    let manifest = parse("targets/paper.toml", MANIFEST).expect("it is valid");
+    let manifest =
+        parse_with("targets/paper.toml", MANIFEST, &[&StudyPlugin]).expect("it is valid");
     let target = &manifest.experiments[0].targets[0];
     let runs = grid::cells(&manifest, Size::Quick).into_iter().map(|cell| {
         let mut run = run(cell);

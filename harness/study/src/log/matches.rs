@@ -4,7 +4,7 @@ use std::cmp::Reverse;
 use std::collections::BTreeMap;
 use std::ops::Range;
 
-use harness_core::manifest::Commas;
+use harness_study_core::Commas;
 use kit_files::DecimalSign;
 use kit_files::number::Evidence;
 use serde_json::json;

@@ -3,7 +3,7 @@
 use std::borrow::Cow;
 use std::ops::Range;
 
-use harness_core::manifest::Study;
+use harness_study_core::Study;
 use memchr::memmem::Finder;
 use regex::Regex;
 

@@ -3,8 +3,9 @@
 use std::collections::BTreeSet;
 
 use harness_core::Value;
-use harness_core::manifest::{StepLine, Study};
+use harness_core::manifest::Field;
 use harness_core::user_file::excerpt;
+use harness_study_core::StepLine;
 
 use super::{Notation, Output, Steps, is_called_in_any_case, only_called};
 use crate::listed;
@@ -121,11 +122,11 @@ impl Output {
         }
 
         names.iter().find_map(|name| {
-            let name = Study::name_of(name);
+            let name = Field::name_of(name);
             self.columns.keys().find(|path| {
                 let ends = path.match_indices('.').map(|(dot, _)| &path[dot + 1..]);
                 ends.chain([path.as_str()])
-                    .any(|end| Study::name_of(end) == name)
+                    .any(|end| Field::name_of(end) == name)
             })
         })
     }

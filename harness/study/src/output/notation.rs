@@ -1,6 +1,6 @@
 //! Checks that the values of a metric in one run have one unit.
 
-use harness_core::manifest::Commas;
+use harness_study_core::Commas;
 
 use super::Output;
 use crate::log::shortened;

@@ -18,7 +18,8 @@ mod pairing;
 mod sequence;
 mod values;
 
-use harness_core::manifest::{StepLine, Study};
+use harness_core::stored_names;
+use harness_study_core::StepLine;
 
 use self::counter::varies;
 pub(crate) use self::counter::{Counter, Entry, Mention, latest};
@@ -165,7 +166,7 @@ impl Output {
         let (reason, advice) = if let Some(step) = query.step {
             steps.note = Some(format!(
                 "The values of `{metric}` {}, because `{step}` does not change between them. Remove `step`, or set it to a counter that increases.",
-                Study::NUMBERED
+                stored_names::NUMBERED
             ));
             (format!("`{step}` does not change"), "remove `step`")
         } else if values.all.iter().any(is_in_bar) {
@@ -277,7 +278,7 @@ fn read_pairing(
             doubt: Some(Doubt::unclear(metric, name, pairing, Some(defect))),
             note: Some(format!(
                 "The values of `{metric}` {}, because `{name}` {defect}. Set `step` to a counter that increases with each value, or add `step-line = \"{line}\"` to read the last value at each `{name}`.",
-                Study::NUMBERED
+                stored_names::NUMBERED
             )),
         };
         return (pairing.layout.values.numbered(), steps);

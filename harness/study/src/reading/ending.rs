@@ -1,7 +1,7 @@
 //! Checks that nothing in a run's output says that it failed, although its command succeeded.
 
-use harness_core::manifest::Study;
 use harness_core::user_file::excerpt;
+use harness_study_core::Study;
 
 use crate::failure::{Failure, TRACEBACK};
 use crate::log::{Patterns, shortened};

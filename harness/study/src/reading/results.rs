@@ -1,7 +1,9 @@
 //! The results of one run, as the terminal shows them and its cell records them.
 
-use harness_core::manifest::{Field, StepLine, Study};
+use harness_core::manifest::Field;
 use harness_core::run::{self, Records};
+use harness_core::stored_names;
+use harness_study_core::{StepLine, Study};
 use serde_json::json;
 
 use crate::counters::{self, Lengths};
@@ -109,7 +111,7 @@ impl Reading {
 
         for (index, points) in doubt.readings.iter().enumerate() {
             self.doubts.curves.insert(
-                format!("{}{name}:{index}", Study::READING),
+                format!("{}{name}:{index}", stored_names::READING),
                 to_curve(points),
             );
         }
@@ -122,10 +124,10 @@ impl Reading {
             mut curves,
         } = self.doubts;
         for note in self.notes {
-            scalars.insert(format!("{}{note}", Study::NOTE), 1.0);
+            scalars.insert(format!("{}{note}", stored_names::NOTE), 1.0);
         }
         if self.lengths.is_empty() && !self.has_steps && study.step.is_none() {
-            scalars.insert(Study::UNCOUNTED.to_owned(), 1.0);
+            scalars.insert(stored_names::UNCOUNTED.to_owned(), 1.0);
         }
         for (counter, length) in self.lengths {
             scalars.insert(format!("{}{counter}", Study::LENGTH), length);

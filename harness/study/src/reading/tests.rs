@@ -5,6 +5,7 @@ mod generator;
 
 use harness_core::claims::{Finding, Verdict, judge_at, measure};
 use harness_core::{Axes, Cell, Outcome, Run, RunTable, Size, manifest};
+use harness_study_core::StudyPlugin;
 
 use super::*;
 
@@ -23,7 +24,7 @@ fn manifest_text(keys: &str, step: u64) -> String {
 
 /// Reads the logs of both methods, and returns the findings and the warnings.
 fn judge(text: &str, logs: &[String]) -> Result<(Vec<Finding>, Vec<String>), String> {
-    let study = manifest::study(text).unwrap();
+    let study = harness_study_core::study(text).unwrap();
     let patterns = Patterns::new(&study, &[])?;
     let mut runs = Vec::new();
     let mut notes = Vec::new();
@@ -53,7 +54,7 @@ fn judge(text: &str, logs: &[String]) -> Result<(Vec<Finding>, Vec<String>), Str
         });
     }
 
-    let manifest = manifest::parse("study/paper.toml", text).unwrap();
+    let manifest = manifest::parse_with("study/paper.toml", text, &[&StudyPlugin]).unwrap();
     let rows = measure(&manifest, &[], Size::Quick, &RunTable::new(runs));
     Ok((judge_at(&manifest, Size::Quick, &rows), notes))
 }

@@ -7,8 +7,8 @@ use std::path::Path;
 use std::process::Stdio;
 use std::time::{Duration, UNIX_EPOCH};
 
-use harness_core::manifest::Study;
 use harness_scheduler::source::now;
+use harness_study_core::Study;
 use kit_process::{Group, cannot_start, prepared};
 use kit_tracker::observer::Isolation;
 use kit_tracker::{Observed, Observer};

@@ -4,8 +4,8 @@ use std::collections::BTreeSet;
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use harness_core::manifest::Study;
 use harness_scheduler::source::matches_pattern;
+use harness_study_core::Study;
 
 use super::{Callbacks, Script};
 use crate::failure::Failure;

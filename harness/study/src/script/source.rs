@@ -2,12 +2,13 @@
 
 use std::path::Path;
 
-use harness_core::manifest::{ExperimentSpec, Imported, Study};
+use harness_core::manifest::{ExperimentSpec, ImportedData, PluginTable};
 use harness_core::running::CellContext;
 use harness_core::{Axes, Outcome, Run};
 use harness_formats::csv;
 use harness_scheduler::RunError;
 use harness_scheduler::source::{Digest, Outlook, Recheck, Source, Task, digest};
+use harness_study_core::Study;
 
 use super::inputs::named_inputs;
 use super::{Script, is_first_run};
@@ -16,7 +17,7 @@ use crate::run_folder::RunFolder;
 use crate::workspace::variable_name;
 
 impl Source for Script {
-    fn imported(&self) -> Option<&Imported> {
+    fn imported(&self) -> Option<&ImportedData> {
         None
     }
 
@@ -25,9 +26,9 @@ impl Source for Script {
         &self,
         experiment: &ExperimentSpec,
         point: &Axes,
-        study: Option<&Study>,
+        table: Option<&dyn PluginTable>,
     ) -> Option<Digest> {
-        let arguments = self.arguments(study, point, 0);
+        let arguments = self.arguments(table, point, 0);
         let is_repeated = super::is_repeated(experiment, point);
         let details = format!("{arguments:?} {is_repeated} {:?}", self.study.seeds);
         let Study {
@@ -130,7 +131,7 @@ impl Script {
         let mut row = Vec::new();
         for axis in &self.study.axes {
             let placeholder = format!("{{{}}}", axis.column);
-            row.push(self.fill(&placeholder, task.study, &run.cell.axes, seed));
+            row.push(self.fill(&placeholder, task.table, &run.cell.axes, seed));
         }
         row.push(seed.to_string());
 

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use harness_core::Axes;
-use harness_core::manifest::DataDoubt;
+use harness_study_core::DataDoubt;
 
 use super::{Row, Table, runs};
 use crate::columns::Columns;

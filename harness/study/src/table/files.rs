@@ -4,8 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use harness_core::manifest::DataDoubt;
 use harness_core::user_file;
+use harness_study_core::DataDoubt;
 
 use super::subfolders;
 use crate::columns::{Columns, Events, Subfolder, Wanted, number};

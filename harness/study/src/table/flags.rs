@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use harness_core::manifest::Study;
+use harness_study_core::Study;
 
 use super::{Row, Table, runs, unnamed};
 use crate::columns::{Column, Columns, is_empty, number};

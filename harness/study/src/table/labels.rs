@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use harness_core::manifest::DataDoubt;
+use harness_study_core::DataDoubt;
 
 use super::{Row, Table, runs, steps, unnamed};
 use crate::columns::{Column, Columns, number};

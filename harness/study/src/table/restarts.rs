@@ -2,12 +2,12 @@
 
 use std::collections::BTreeMap;
 
-use harness_core::manifest::Study;
+use harness_core::stored_names;
 
 use super::{Row, Table, runs, steps};
 use crate::columns::Columns;
 
-/// Returns the names of each run's [`Study::RESTART`] scalars, by its setting and replicate.
+/// Returns the names of each run's [`stored_names::RESTART`] scalars, by its setting and replicate.
 pub(super) fn find(table: &Table, columns: &Columns) -> BTreeMap<(u32, u32), Vec<String>> {
     let counter = table.study.step.as_deref().unwrap_or("step");
     let mut found = BTreeMap::<_, Vec<String>>::new();
@@ -16,7 +16,7 @@ pub(super) fn find(table: &Table, columns: &Columns) -> BTreeMap<(u32, u32), Vec
             if let Some((before, after)) = restart(run, values) {
                 let name = format!(
                     "{}{}:`{counter}` falls from {} to {} ({})",
-                    Study::RESTART,
+                    stored_names::RESTART,
                     metric.name,
                     before.step,
                     after.step,

@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use harness_core::manifest::Study;
 use harness_core::user_file::excerpt;
+use harness_study_core::Study;
 
 use super::{Row, is_unnamed, runs, steps, unnamed};
 use crate::columns::{Column, Columns, is_empty};

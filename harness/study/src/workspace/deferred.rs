@@ -5,9 +5,9 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use harness_core::manifest::Study;
 use harness_scheduler::Progress;
 use harness_scheduler::source::short_digest;
+use harness_study_core::Study;
 
 use super::listing::{MAX_COPIED_BYTES, MAX_ENTRIES};
 use super::tree::{Tree, below};

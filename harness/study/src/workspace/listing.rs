@@ -6,8 +6,8 @@ use std::fs;
 use std::io;
 use std::path::{Path, PathBuf};
 
-use harness_core::manifest::Study;
 use harness_scheduler::source::short_digest;
+use harness_study_core::Study;
 use kit_tracker::{LEVELS, name_from};
 
 use super::fingerprint::{ABSENT, NAMES, PRESENT};

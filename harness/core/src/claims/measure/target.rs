@@ -5,7 +5,6 @@ use std::collections::BTreeMap;
 use super::{Group, Source, with_controls};
 use crate::axes::Axes;
 use crate::claims::finding::{Measured, Sink};
-use crate::claims::looks::Design;
 use crate::claims::row_kind::{CostBound, CostKind, RowKind};
 use crate::model::{Arrival, Claim, Comparison, Control, Doubt, HeadStart, Statistic, Target};
 use crate::run::{Curve, Outcome, Run, RunTable};
@@ -28,7 +27,6 @@ impl Source<'_> {
     /// Records the two ends of one group of a test, and counts its runs by what is known about their costs.
     pub(super) fn record_ends(
         &self,
-        design: &Design<'_>,
         claim: &Claim,
         group: &Group,
         replicates: u32,
@@ -39,11 +37,11 @@ impl Source<'_> {
             let Ok(group) = self.tuned(group, control) else {
                 continue;
             };
-            let confirms = claim.is_one_line && design.confirms(self.test);
+            let confirms = claim.is_one_line && self.design.confirms(self.test);
             let members = self.members(&group, control, replicates, confirms);
             let costs = Costs::new(target, &self.test.statistic, &members);
             let own = RowKind::under(control.map(|control| control.name.as_str()));
-            costs.record_counts(&own, self.manifest.study().is_some(), sink);
+            costs.record_counts(&own, self.design.manifest.has_external_runs(), sink);
             if claim.is_one_line {
                 costs.record_curves(sink);
             }
@@ -70,9 +68,10 @@ impl Source<'_> {
                 };
                 if claim.is_one_line {
                     let groups = std::slice::from_ref(&*group);
-                    source.record_single_runs(design, claim, groups, replicates, &mut renamed);
+                    source.record_single_runs(claim, groups, replicates, &mut renamed);
                 } else {
-                    source.record_replicates(&group, control, replicates, &mut renamed);
+                    let audit = self.design.manifest.audit();
+                    audit.record_replicates(&source, &group, control, replicates, &mut renamed);
                 }
             }
         }
@@ -258,8 +257,9 @@ impl<'a> Costs<'a> {
         }
     }
 
-    fn record_counts(&self, own: &RowKind, is_study: bool, sink: Sink<'_>) {
-        let improving = (is_study && self.hold_only_improvements()).then_some(CostKind::Improving);
+    fn record_counts(&self, own: &RowKind, is_external: bool, sink: Sink<'_>) {
+        let improving =
+            (is_external && self.hold_only_improvements()).then_some(CostKind::Improving);
         // Steps that start together are beyond doubt, but another cost may still be that of one step.
         let is_start_clear = self.target.cost.is_none() && !self.common_starts.is_empty();
         let mut counts: BTreeMap<(CostKind, &Axes), f64> = BTreeMap::new();

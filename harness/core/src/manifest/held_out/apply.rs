@@ -9,6 +9,7 @@ use crate::claims::{irrefutable_tests, validate_replicates};
 use crate::diagnostics::{Diagnostics, Problem};
 use crate::grid;
 use crate::manifest::overrides::override_axis;
+use crate::manifest::plugin::Plugins;
 use crate::manifest::reader::Node;
 use crate::manifest::validation::{Options, validate};
 use crate::manifest::variation::{judge_apart, missing_cells};
@@ -28,12 +29,13 @@ pub fn held_out_manifests(
     paper: &Paper,
     file: &str,
     datasets: &[String],
+    plugins: Plugins<'_>,
 ) -> Result<Vec<Manifest>, Diagnostics> {
     let mut manifests = Vec::new();
     validate(
         (file, paper.manifest),
         paper.slug,
-        Options::default(),
+        Options::with_plugins(plugins),
         |draft, _| {
             let whole = draft.assemble();
             for (index, problem) in whole.held_out.iter().flatten().enumerate() {

@@ -28,7 +28,7 @@ pub(super) struct Declared<'d, 'a> {
 /// Reads the problems; `None` if the manifest lacks the key.
 pub(super) fn read(file: &Table<'_>, declared: &Declared<'_, '_>) -> Option<Vec<HeldOutProblem>> {
     file.get(KEY)?;
-    if file.node.has("race") || file.node.has("study") {
+    if super::plugin::has_table(file.node) {
         let reason = "is only for papers, not for a race or a study";
         forbid(file.node, &[KEY], reason);
         return None;

@@ -19,7 +19,7 @@ const CONTROLS: Key = optional("controls", CONTROL_LIST, "The nearest settings w
      because = \"It has a bias.\" }]");
 
 /// `[details.ID]`.
-pub(in crate::manifest) static DETAILS: Form = Form {
+pub static DETAILS: Form = Form {
     title: "the details of a claim",
     description: "A table `[details.ID]` holds keys of the claim `ID` apart from it, to keep `paper.toml` short. \
              A key cannot be both here and in the claim.",
@@ -27,7 +27,7 @@ pub(in crate::manifest) static DETAILS: Form = Form {
 };
 
 /// `[[claim]]`.
-pub(in crate::manifest) static CLAIM: Form = Form {
+pub static CLAIM: Form = Form {
     title: "[[claim]]",
     description: "A statement that must pass its tests and fail under its controls. \
              `experiment`, `where`, `each` and `estimand` are defaults for its tests, but a test that \
@@ -86,7 +86,7 @@ pub(in crate::manifest) static CLAIM: Form = Form {
 };
 
 /// `at = { … }` of a one-line claim or a study.
-pub(in crate::manifest) static CLAIM_AT: Form = Form {
+pub static CLAIM_AT: Form = Form {
     title: "`at` of a one-line claim",
     description: "Exactly one of `best`, `last` and the keys of [`at`](#at). `[study]` takes only the first two.",
     keys: &[
@@ -99,7 +99,7 @@ pub(in crate::manifest) static CLAIM_AT: Form = Form {
 };
 
 /// The keys of a test that name its statistic.
-pub(in crate::manifest) const STATISTICS: [&str; 7] =
+pub const STATISTICS: [&str; 7] =
     ["metric", "slope", "ratio", "difference", "increasing", "decreasing", "statistic"];
 
 /// This and the following lists name the statistics with which a key may be used.

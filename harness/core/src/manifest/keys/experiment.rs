@@ -31,7 +31,7 @@ pub(in crate::manifest) static RECORD: Form = Form {
 };
 
 /// `[defaults]`. A test is one condition of a claim: an element of its `all`.
-pub(in crate::manifest) static DEFAULTS: Form = Form {
+pub static DEFAULTS: Form = Form {
     title: "[defaults]",
     description: "Defaults for all experiments and claims.",
     keys: &[
@@ -57,7 +57,7 @@ pub(in crate::manifest) static DATASET: Form = Form {
 };
 
 /// `[[experiment]]`.
-pub(in crate::manifest) static EXPERIMENT: Form = Form {
+pub static EXPERIMENT: Form = Form {
     title: "[[experiment]]",
     description: "A grid of cells, what they record, and how that is shown.",
     keys: &[

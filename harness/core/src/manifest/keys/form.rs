@@ -1,32 +1,37 @@
 //! Types that describe the tables and keys of the manifest format.
 
 /// A table with known keys.
-#[derive(Debug)]
-pub(in crate::manifest) struct Form {
+#[derive(Clone, Copy, Debug)]
+pub struct Form {
     /// Its name in error messages.
-    pub(in crate::manifest) title: &'static str,
+    pub title: &'static str,
     /// Its description.
-    pub(in crate::manifest) description: &'static str,
-    pub(in crate::manifest) keys: &'static [Key],
+    pub description: &'static str,
+    /// Its keys.
+    pub keys: &'static [Key],
 }
 
 /// A key of a table.
-#[derive(Debug)]
-pub(in crate::manifest) struct Key {
-    pub(in crate::manifest) name: &'static str,
-    pub(in crate::manifest) kind: Kind,
-    pub(in crate::manifest) requirement: Requirement,
+#[derive(Clone, Copy, Debug)]
+pub struct Key {
+    /// Its name.
+    pub name: &'static str,
+    /// The type of its value.
+    pub kind: Kind,
+    /// Whether it is required.
+    pub requirement: Requirement,
     /// Its description.
-    pub(in crate::manifest) description: &'static str,
+    pub description: &'static str,
     /// An example value, in TOML.
-    pub(in crate::manifest) example: &'static str,
+    pub example: &'static str,
     /// The statistics that allow this key; empty means all.
-    pub(in crate::manifest) with: &'static [&'static str],
+    pub with: &'static [&'static str],
 }
 
 /// Whether a key is required, and its default otherwise.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(in crate::manifest) enum Requirement {
+pub enum Requirement {
+    /// Always required.
     Required,
     /// Required unless something else is given.
     Unless(&'static str),
@@ -37,8 +42,8 @@ pub(in crate::manifest) enum Requirement {
 }
 
 /// The type of a key's value.
-#[derive(Debug)]
-pub(in crate::manifest) enum Kind {
+#[derive(Clone, Copy, Debug)]
+pub enum Kind {
     /// A non-empty string.
     Text,
     /// A single-line string.
@@ -47,7 +52,9 @@ pub(in crate::manifest) enum Kind {
     Name,
     /// One of these words.
     Words(&'static [&'static str]),
+    /// A boolean.
     Flag,
+    /// Any number.
     Number,
     /// An integer with this minimum.
     Integer(i64),
@@ -61,6 +68,7 @@ pub(in crate::manifest) enum Kind {
     OneOrMore(&'static Kind),
     /// One value for all sizes, or a table of values by size that starts at `smoke`.
     Sizes(&'static Kind),
+    /// A table with known keys.
     Table(&'static Form),
     /// Any of these.
     Either(&'static [Kind]),
@@ -68,13 +76,13 @@ pub(in crate::manifest) enum Kind {
 
 impl Form {
     /// Returns the key with this name.
-    pub(in crate::manifest) fn key(&self, name: &str) -> Option<&'static Key> {
+    pub fn key(&self, name: &str) -> Option<&'static Key> {
         self.keys.iter().find(|key| key.name == name)
     }
 }
 
 /// Creates a required key.
-pub(super) const fn required(
+pub const fn required(
     name: &'static str,
     kind: Kind,
     description: &'static str,
@@ -91,7 +99,7 @@ pub(super) const fn required(
 }
 
 /// Creates an optional key.
-pub(super) const fn optional(
+pub const fn optional(
     name: &'static str,
     kind: Kind,
     description: &'static str,
@@ -105,7 +113,8 @@ pub(super) const fn optional(
 
 impl Key {
     /// Sets the default.
-    pub(super) const fn or(self, default: &'static str) -> Self {
+    #[must_use]
+    pub const fn or(self, default: &'static str) -> Self {
         Self {
             requirement: Requirement::Default(default),
             ..self
@@ -113,7 +122,8 @@ impl Key {
     }
 
     /// Makes the key required unless `other` is given.
-    pub(super) const fn unless(self, other: &'static str) -> Self {
+    #[must_use]
+    pub const fn unless(self, other: &'static str) -> Self {
         Self {
             requirement: Requirement::Unless(other),
             ..self
@@ -121,38 +131,11 @@ impl Key {
     }
 
     /// Restricts the key to these statistics.
-    pub(super) const fn with(self, statistics: &'static [&'static str]) -> Self {
+    #[must_use]
+    pub const fn with(self, statistics: &'static [&'static str]) -> Self {
         Self {
             with: statistics,
             ..self
         }
-    }
-}
-
-/// Returns a form and all forms reachable from it, each once, in key order.
-pub(super) fn forms(first: &'static Form) -> Vec<&'static Form> {
-    let mut forms = Vec::new();
-    add_form(first, &mut forms);
-    forms
-}
-
-fn add_form(form: &'static Form, forms: &mut Vec<&'static Form>) {
-    if forms.iter().any(|other| other.title == form.title) {
-        return;
-    }
-    forms.push(form);
-    for key in form.keys {
-        add_forms_of(&key.kind, forms);
-    }
-}
-
-fn add_forms_of(kind: &'static Kind, forms: &mut Vec<&'static Form>) {
-    match kind {
-        Kind::Map(inner) | Kind::List(inner) | Kind::OneOrMore(inner) | Kind::Sizes(inner) => {
-            add_forms_of(inner, forms);
-        }
-        Kind::Either(kinds) => kinds.iter().for_each(|kind| add_forms_of(kind, forms)),
-        Kind::Table(form) => add_form(form, forms),
-        _ => {}
     }
 }

@@ -5,7 +5,7 @@ use super::form::Kind::{Line, List, Map, Name, Number, OneOrMore, Table, Text, V
 use super::form::{Form, optional, required};
 
 /// `[own-data]`.
-pub(in crate::manifest) static OWN_DATA: Form = Form {
+pub static OWN_DATA: Form = Form {
     title: "[own-data]",
     description: "The question that the paper answers on [a user's table](yours.md). The page compares the first \
            method with the best baseline. In a phrase, `{}` or `{:%}` stands for the number.",

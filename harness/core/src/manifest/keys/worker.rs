@@ -4,7 +4,7 @@ use super::form::Kind::{Line, List, OneOrMore, Integer};
 use super::form::{Form, optional, required};
 
 /// `[worker]`.
-pub(in crate::manifest) static WORKER: Form = Form {
+pub static WORKER: Form = Form {
     title: "[worker]",
     description: "A [program in any language](workers.md) that runs the cells. Changing its sources or versions \
              reruns them.",

@@ -21,8 +21,8 @@ pub(super) fn figure(
     figure: &Figure,
     node: Node<'_>,
 ) {
-    // A study's figures are generated, and pool its folds on purpose.
-    if draft.node.has("study") {
+    // Generated figures pool folds on purpose.
+    if draft.manifest.has_own_summary() {
         return;
     }
 

@@ -4,17 +4,13 @@ use super::{Targets, curves};
 use crate::diagnostics::{Problem, list};
 use crate::manifest::experiment::ExperimentDraft;
 use crate::manifest::metrics::Metrics;
-use crate::model::{ExperimentSpec, Study};
+use crate::model::ExperimentSpec;
 
 impl Targets<'_> {
-    /// Adds the scalars to a study's experiment.
-    pub(in crate::manifest) fn declare_in_study(
-        &self,
-        study: &Study,
-        draft: &mut ExperimentDraft<'_>,
-    ) {
-        let directions = study.metrics.iter();
-        let directions = directions.map(|it| (it.name.clone(), it.higher_is_better));
+    /// Adds the scalars to an experiment that a plug-in has derived.
+    pub(in crate::manifest) fn declare_in_derived(&self, draft: &mut ExperimentDraft<'_>) {
+        let names = draft.spec.descriptions.keys();
+        let directions = names.map(|name| (name.clone(), draft.spec.maximised.contains(name)));
         let mut metrics = Metrics {
             declared: draft.spec.metrics.clone(),
             descriptions: draft.spec.descriptions.clone(),

@@ -3,7 +3,7 @@
 use crate::statistics::{fold_correction, mean, standard_deviation};
 
 /// The number of runs that a chosen setting needs.
-pub(crate) const MIN_RUNS: usize = 3;
+pub const MIN_RUNS: usize = 3;
 /// The relative spread up to which values count as identical: a few roundings in single precision.
 const ROUNDING: f64 = 1e-6;
 /// The usual limits of a metric. Runs that all end there are exact, rather than copies of one random run.
@@ -11,23 +11,27 @@ const LIMITS: [f64; 3] = [0.0, 1.0, 100.0];
 
 /// The results of one setting. Higher is better.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Sample {
+pub struct Sample {
     /// Ascending; empty for a constant.
-    pub(crate) replicates: Vec<u32>,
+    pub replicates: Vec<u32>,
     /// A diverged run has the setting's worst finite value, or −∞ if there is none.
-    pub(crate) values: Vec<f64>,
-    pub(crate) diverged: usize,
-    pub(crate) mean: f64,
-    pub(crate) min: f64,
-    pub(crate) max: f64,
+    pub values: Vec<f64>,
+    /// The number of runs that diverged.
+    pub diverged: usize,
+    /// The mean of the values.
+    pub mean: f64,
+    /// The worst value.
+    pub min: f64,
+    /// The best value.
+    pub max: f64,
     /// Whether the replicates are different problems, so that only shared ones can be compared.
     pub(crate) must_pair: bool,
     /// Whether paired differences without variance give an interval of no width.
     pub(crate) trusts_constant_difference: bool,
     /// The number of folds, if the runs come from cross-validation.
-    pub(crate) folds: Option<usize>,
+    pub folds: Option<usize>,
     /// If the values are costs of reaching a target: a summary of each curve that did not diverge.
-    pub(crate) curves: Option<Vec<f64>>,
+    pub curves: Option<Vec<f64>>,
 }
 
 /// The source of a difference's standard error.
@@ -43,10 +47,13 @@ pub(crate) enum Method {
 
 /// The difference between the means of two settings.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Difference {
-    pub(crate) mean: f64,
-    pub(crate) error: f64,
-    pub(crate) degrees: f64,
+pub struct Difference {
+    /// The estimate.
+    pub mean: f64,
+    /// Its standard error.
+    pub error: f64,
+    /// The degrees of freedom of that error.
+    pub degrees: f64,
     /// The number of pairs, or the runs of the smaller side.
     pub(crate) runs: usize,
     pub(crate) method: Method,
@@ -54,7 +61,7 @@ pub(crate) struct Difference {
 
 impl Sample {
     /// Creates a sample. Values that are not finite belong to diverged runs.
-    pub(crate) fn new(replicates: Vec<u32>, mut values: Vec<f64>) -> Self {
+    pub fn new(replicates: Vec<u32>, mut values: Vec<f64>) -> Self {
         let finite = || values.iter().copied().filter(|value| value.is_finite());
         let min = finite().reduce(f64::min).unwrap_or(f64::NEG_INFINITY);
         let max = finite().fold(min, f64::max);
@@ -77,17 +84,17 @@ impl Sample {
     }
 
     /// Returns whether there are runs, and fewer than `count`.
-    pub(crate) fn has_fewer(&self, count: usize) -> bool {
+    pub fn has_fewer(&self, count: usize) -> bool {
         (1..count).contains(&self.values.len())
     }
 
     /// Returns the numbers that tell its runs apart. Different runs often reach a target at the same checkpoint.
-    pub(crate) fn observed(&self) -> &[f64] {
+    pub fn observed(&self) -> &[f64] {
         self.curves.as_ref().unwrap_or(&self.values)
     }
 
     /// Returns whether several runs all finished with the same result.
-    pub(crate) fn is_constant(&self) -> bool {
+    pub fn is_constant(&self) -> bool {
         self.values.len() > 1
             && self.diverged == 0
             && self.max - self.min <= ROUNDING * self.mean.abs()
@@ -99,7 +106,7 @@ impl Sample {
     }
 
     /// Returns both values of each replicate that both samples have.
-    pub(crate) fn shared<'a>(&'a self, other: &'a Self) -> impl Iterator<Item = (f64, f64)> + 'a {
+    pub fn shared<'a>(&'a self, other: &'a Self) -> impl Iterator<Item = (f64, f64)> + 'a {
         // Both lists ascend, so one pass over each is enough.
         let mut next = 0;
         self.replicates
@@ -116,14 +123,14 @@ impl Sample {
     }
 
     /// Returns whether only shared replicates are compared. For seeds, these must be three quarters of all.
-    pub(crate) fn is_paired(&self, other: &Self) -> bool {
+    pub fn is_paired(&self, other: &Self) -> bool {
         let shared = self.shared(other).count();
         let all = self.values.len() + other.values.len() - shared;
         self.must_pair || (shared > 0 && 4 * shared >= 3 * all)
     }
 
     /// Returns this mean minus the other.
-    pub(crate) fn difference(&self, other: &Self) -> Difference {
+    pub fn difference(&self, other: &Self) -> Difference {
         let is_paired = self.is_paired(other);
         let (shared_a, shared_b): (Vec<f64>, Vec<f64>) = if is_paired {
             self.shared(other).unzip()

@@ -59,7 +59,7 @@ const PASS: [Verdict; 2] = [Verdict::Reproduced; 2];
 
 #[test]
 fn documentation_is_required_only_on_request() {
-    let problems = parse_documented("small.toml", MINIMAL).expect_err("it is undocumented");
+    let problems = parse_documented("small.toml", MINIMAL, &[]).expect_err("it is undocumented");
     let message = problems.to_string();
     let keys = "authors year venue summary basis coverage question source sheet tolerance";
     for key in keys.split(' ') {

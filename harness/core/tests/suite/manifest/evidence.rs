@@ -12,7 +12,7 @@ fn told(edits: &[(&str, &str)]) -> String {
         experiments: &[],
         checks: &[],
     };
-    let problems = evidence(&paper, "toy.toml").err();
+    let problems = evidence(&paper, "toy.toml", &[]).err();
     problems.map_or_else(String::new, |problems| problems.to_string())
 }
 

@@ -7,6 +7,7 @@ mod criteria;
 mod evidence;
 mod hostile;
 mod own_papers;
+mod plugins;
 mod refused;
 mod refused_claims;
 mod refused_experiments;

@@ -19,7 +19,7 @@ fn every_paper_answers_its_readers() {
         count += 1;
         let name = path.display().to_string();
         let manifest =
-            parse_documented(&name, &text).unwrap_or_else(|problems| panic!("\n{problems}"));
+            parse_documented(&name, &text, &[]).unwrap_or_else(|problems| panic!("\n{problems}"));
         let paper = &manifest.paper;
         let explanation = &manifest.paper.explanation;
         assert!(

@@ -92,7 +92,7 @@ fn texts_that_the_page_would_not_show_get_a_warning_but_stay_valid() {
             experiments: &[],
             checks: &[],
         };
-        let problems = evidence(&paper, "small.toml").err();
+        let problems = evidence(&paper, "small.toml", &[]).err();
         problems.map_or_else(String::new, |problems| problems.to_string())
     };
     for (keys, expected) in [

@@ -163,7 +163,8 @@ fn selected_papers(
 fn manifests(project: &Project, paper: &LoadedPaper) -> Result<Vec<Manifest>, String> {
     let datasets = Datasets::new(project.datasets()).names();
     let file = project.manifest_name(paper.slug());
-    held_out_manifests(&paper.paper, &file, &datasets).map_err(|errors| errors.to_string())
+    held_out_manifests(&paper.paper, &file, &datasets, &project.tables())
+        .map_err(|errors| errors.to_string())
 }
 
 /// Finds the problems to run in each requested paper.

@@ -44,14 +44,16 @@ impl CommittedReport {
             None => manifest_from_history(&project.root, &report_name, manifest_name.as_ref())?,
             text => text,
         };
-        let Some(manifest) = text.and_then(|text| manifest_copy::parse(slug, &text)) else {
+        let Some(manifest) =
+            text.and_then(|text| manifest_copy::parse(slug, &text, &project.tables()))
+        else {
             return usage_error(format!(
                 "{manifest_name} was invalid when {report_name} was committed; {advice}"
             ));
         };
 
         let report = Report::read(&folder)?;
-        let mut record = Record::read(&folder, slug)?.with_cells(&paper.manifest, &report);
+        let mut record = Record::read(project, &folder, slug)?.with_cells(&paper.manifest, &report);
         if record.definition.is_none() {
             record.definition = Definition::of(&manifest, Size::Paper);
         }

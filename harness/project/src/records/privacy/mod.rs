@@ -55,17 +55,16 @@ impl Privacy {
             return None;
         }
 
-        let study = manifest.study();
         let mut folder = project.papers.folder(&manifest.paper.slug);
-        folder.extend(study.map(|study| &study.folder));
+        folder.extend(manifest.properties().folder);
         let folder = canonical(&folder);
 
-        let command = study.map_or(&worker.command, |study| &study.command);
-        let values = command
+        let values = worker
+            .command
             .iter()
             .filter_map(|word| Some(word.split_once('=')?.1));
-        let shared = study.iter().flat_map(|study| &study.shared);
-        let names = command.iter().chain(&worker.sources).chain(shared);
+        let shared = manifest.properties().shared;
+        let names = worker.command.iter().chain(&worker.sources).chain(shared);
         let named = names
             .map(String::as_str)
             .chain(values)

@@ -3,8 +3,8 @@
 
 use harness_core::Outcome;
 use harness_core::claims::Measured;
-use harness_core::manifest::Study;
 use harness_core::run::Records;
+use harness_core::stored_names;
 use harness_report::Report;
 
 /// The start of the note on crashes that count as divergences.
@@ -43,7 +43,7 @@ pub(crate) fn remove_output(report: &mut Report, is_script: bool) -> bool {
         }
     }
 
-    let start = format!("{}{DIVERGED}", Study::NOTE);
+    let start = format!("{}{DIVERGED}", stored_names::NOTE);
     for table in report.tables.values_mut() {
         for row in &mut table.rows {
             let quoted = row.metric.strip_prefix(&start);

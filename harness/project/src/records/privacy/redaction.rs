@@ -7,7 +7,8 @@ use std::path::Path;
 
 use harness_core::Outcome;
 use harness_core::claims::Measured;
-use harness_core::manifest::{Manifest, Study};
+use harness_core::manifest::Manifest;
+use harness_core::stored_names;
 use harness_report::Report;
 use harness_scheduler::source::is_code;
 
@@ -82,7 +83,7 @@ pub(crate) fn remove_texts(report: &mut Report) {
     for table in report.tables.values_mut() {
         table
             .rows
-            .retain(|row| !row.metric.starts_with(Study::NOTE));
+            .retain(|row| !row.metric.starts_with(stored_names::NOTE));
     }
 }
 
@@ -122,7 +123,7 @@ fn private_spellings(privacy: &Privacy, mut spellings: BTreeSet<String>) -> Priv
 fn texts(report: &mut Report) -> Vec<&mut String> {
     let rows = report.tables.values_mut().flat_map(|table| &mut table.rows);
     let mut texts: Vec<&mut String> = rows.map(|row| &mut row.metric).collect();
-    texts.retain(|metric| metric.starts_with(Study::NOTE));
+    texts.retain(|metric| metric.starts_with(stored_names::NOTE));
 
     for row in &mut report.cells {
         if let Outcome::Failed { message } = &mut row.outcome {

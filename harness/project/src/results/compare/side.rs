@@ -125,7 +125,7 @@ impl ReportSet {
         if !report.is_variant {
             // A paper's own report has no options, even if nothing else is known about it.
             inputs.get_or_insert_default();
-            if let Ok(record) = Record::read(folder, &key.0) {
+            if let Ok(record) = Record::read(project, folder, &key.0) {
                 self.records.insert(key.clone(), record);
             }
         }

@@ -214,7 +214,7 @@ fn export_variant(
     let Selected {
         paper, manifest, ..
     } = &selected;
-    if request.format == Format::RoCrate && manifest.race().is_none() {
+    if request.format == Format::RoCrate && !manifest.has_leaderboard() {
         return usage_error(format!(
             "`{target}` is a variant, and ro-crate is only for a paper's own run or a race; allowed: parquet, csv, json, junit, latex"
         ));

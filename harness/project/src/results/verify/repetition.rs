@@ -16,7 +16,7 @@ pub(crate) fn after<'a>(
 ) -> Result<Option<String>> {
     let fresh: Vec<&Run> = fresh.filter(|run| has_results(&run.outcome)).collect();
     // A study may log times, and has its own check.
-    if fresh.is_empty() || paper.manifest.study().is_some() {
+    if fresh.is_empty() || paper.manifest.has_external_runs() {
         return Ok(None);
     }
 

@@ -133,7 +133,12 @@ impl SmokeDigests {
         // The cells include those of the claims' controls.
         let cells = cells::by_experiment(manifest, size);
         let arithmetic = manifest.paper.native_arithmetic;
-        format!("{:?}", (cells, experiments, arithmetic, manifest.race()))
+        // The cells of a leaderboard depend on its settings.
+        let settings = manifest
+            .table
+            .as_ref()
+            .filter(|_| manifest.has_leaderboard());
+        format!("{:?}", (cells, experiments, arithmetic, settings))
     }
 
     /// Runs one quick cell for each method of each experiment. Returns their digests in the report, and the fresh ones.

@@ -5,8 +5,8 @@
 
 use harness_core::claims::{Measured, Measurement, RowKind};
 use harness_core::manifest;
-
 use harness_core::{Axes, Size};
+use harness_study_core::StudyPlugin;
 use serde_json::{Value, json};
 
 use crate::records::digest::{digest, legacy_digest, without_controls};
@@ -44,8 +44,8 @@ fn measurements() -> Vec<Measurement> {
 }
 
 fn assert_pinned(text: &str, pinned: &str) {
-    let manifest =
-        manifest::parse("pinned/paper.toml", text).unwrap_or_else(|error| panic!("{error}"));
+    let manifest = manifest::parse_with("pinned/paper.toml", text, &[&StudyPlugin])
+        .unwrap_or_else(|error| panic!("{error}"));
     let stripped = without_controls(&manifest);
     let digests = json!({
         "quick": Definition::of(&manifest, Size::Quick),

@@ -4,8 +4,9 @@ use std::path::PathBuf;
 
 use anyhow::Result;
 use harness_commands::plugin::{Changes, Session, Status, typed_program_name};
-use harness_core::manifest::{declares_race, read};
+use harness_core::manifest::{Options, check, plugin_table};
 use harness_project::{unknown, usage_error};
+use harness_race_core::{Race, RaceManifest as _, RacePlugin};
 use serde_json::json;
 
 pub(crate) fn new(session: &Session, name: &str, race: &str) -> Result<Status> {
@@ -14,14 +15,15 @@ pub(crate) fn new(session: &Session, name: &str, race: &str) -> Result<Status> {
         .config
         .papers
         .iter()
-        .filter(|paper| declares_race(paper.manifest))
+        .filter(|paper| plugin_table(paper.manifest) == Some(Race::KEY))
         .collect();
     let Some(paper) = races.iter().find(|paper| paper.slug == race) else {
         let known: Vec<&str> = races.iter().map(|paper| paper.slug).collect();
         return usage_error(unknown("race", race, &known));
     };
 
-    let template = read(paper)?.race().cloned().unwrap_or_default().template;
+    let manifest = check(paper, "paper.toml", Options::with_plugins(&[&RacePlugin]))?;
+    let template = manifest.race().cloned().unwrap_or_default().template;
     if template.is_empty() {
         return usage_error(format!(
             "the `{race}` race has no `template` in its [race] table"

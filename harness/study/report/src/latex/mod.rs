@@ -9,6 +9,7 @@ use harness_report::Results;
 use harness_report::latex::{
     ClaimsLayout, Document, LinePlot, caption, escape, escape_with_code_spans,
 };
+use harness_study_core::StudyManifest as _;
 
 use crate::exhibit::Content;
 use crate::figure::{Mark, Sketch, Stroke};

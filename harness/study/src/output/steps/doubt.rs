@@ -1,6 +1,6 @@
 //! Explains why the steps of a metric are unclear, and how to settle them.
 
-use harness_core::manifest::StepLine;
+use harness_study_core::StepLine;
 
 use super::pairing::Pairing;
 use super::sequence::Fit;
@@ -16,7 +16,7 @@ pub(crate) struct Doubt {
     advice: String,
     /// The values of `step-line` that settle it, each with its purpose.
     choices: Vec<(StepLine, String)>,
-    /// The curves that the log may mean, as `Study::READING` orders them. Without any, the steps are unknown.
+    /// The curves that the log may mean, as `stored_names::READING` orders them. Without any, the steps are unknown.
     pub(crate) readings: Vec<Vec<(u64, f64)>>,
 }
 

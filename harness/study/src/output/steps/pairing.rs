@@ -2,7 +2,7 @@
 
 use std::borrow::Cow;
 
-use harness_core::manifest::StepLine;
+use harness_study_core::StepLine;
 
 use super::Query;
 use super::counter::{Counter, Entry, is_same_step, latest, varies};

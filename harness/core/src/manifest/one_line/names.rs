@@ -1,0 +1,443 @@
+//! Resolves the words of a one-line claim to an experiment's metrics, axes and values.
+
+use std::collections::BTreeSet;
+
+use super::sentence::{Sentence, Verb};
+use crate::axes::Axes;
+use crate::claims::{Group, groups};
+use crate::diagnostics::{Problem, Span, list};
+use crate::grid;
+use crate::manifest::axes;
+use crate::manifest::claim_rules;
+use crate::manifest::experiment::ExperimentDraft;
+use crate::manifest::reader::{Node, Table};
+use crate::manifest::variation::varying_axes;
+use crate::model::{
+    Choice, Combine, Comparison, Estimand, Field, Properties, Reading, Scale, Selection, Statistic,
+    Test,
+};
+use crate::size::Size;
+use crate::value::Value;
+
+type Resolved<T> = Result<T, Box<Problem>>;
+
+/// The names that a claim may use.
+pub(super) struct Names<'a> {
+    pub(super) experiment: &'a ExperimentDraft<'a>,
+    pub(super) properties: Properties<'a>,
+    /// The metrics that are a user's columns, and their targets.
+    pub(super) metrics: Vec<Field>,
+    /// The grid points of all sizes.
+    pub(super) points: BTreeSet<Axes>,
+    /// The sentence.
+    pub(super) span: Span,
+}
+
+impl Names<'_> {
+    /// Resolves the names in a sentence, and returns its test and scale.
+    pub(super) fn test(
+        &self,
+        table: &Table<'_>,
+        mut sentence: Sentence,
+    ) -> Resolved<(Test, Option<Scale>)> {
+        // The subject may be the metric, as in "accuracy reaches 0.9".
+        if sentence.metric.is_none()
+            && self.side(&sentence.subject).is_err()
+            && self.metric(Some(&sentence.subject)).is_ok()
+        {
+            sentence.metric = Some(std::mem::take(&mut sentence.subject));
+        }
+
+        let metric = self.metric(sentence.metric.as_deref())?;
+        let subject = self.side(&sentence.subject)?;
+        let select = self.selection(table)?;
+        let direction = self.direction(&metric, &subject, &select);
+        let larger_is_better =
+            direction.unwrap_or_else(|| self.experiment.spec.maximised.contains(&metric));
+        let mut test =
+            self.plain_test(table, &sentence, metric, larger_is_better, subject, select)?;
+
+        let tuned = match (&self.experiment.spec.tuning, table.get("tune")) {
+            (Some(_), Some(node)) => {
+                let message = "the experiment has `tune` already; remove it from the claim";
+                return Err(Problem::new(node.key_span, message).into());
+            }
+            (Some(tuning), None) => tuning.free_in_selection(&test.select),
+            (None, node) => self.axes(node)?,
+        };
+        let (pooled, is_across_tasks) = self.pool(&test, &tuned)?;
+        let scale = self.scale(table, &sentence, is_across_tasks)?;
+        if direction.is_none() && !is_across_tasks {
+            return self.problem(
+                "the metric's direction differs between these tasks; select those of one direction with `where`",
+            );
+        }
+
+        test.name.push_str(match scale {
+            Some(Scale::Relative | Scale::Both) => " across tasks (%)",
+            Some(Scale::Absolute) => " across tasks",
+            None => "",
+        });
+        self.range_over_untuned(&mut test, &[tuned, pooled].concat())?;
+        Ok((test, scale))
+    }
+
+    /// Builds the comparison of the subject with a number or a baseline, without regard to tuning and tasks.
+    fn plain_test(
+        &self,
+        table: &Table<'_>,
+        sentence: &Sentence,
+        metric: String,
+        larger_is_better: bool,
+        subject: Axes,
+        mut select: Selection,
+    ) -> Resolved<Test> {
+        let label = if self.metrics.is_empty() || self.experiment.spec.is_target(&metric) {
+            metric.clone()
+        } else {
+            self.experiment.spec.descriptions[&metric].clone()
+        };
+        let reading = Reading {
+            metric,
+            at: claim_rules::at(table),
+            combine: if larger_is_better {
+                Combine::Max
+            } else {
+                Combine::Min
+            },
+        };
+
+        let (name, statistic, centre) = if let Some(number) = self.number(sentence, &subject)? {
+            for (axis, value) in subject.iter() {
+                let choice = Choice::Values(vec![value.clone()]);
+                select.0.insert(axis.to_owned(), choice);
+            }
+            (label, Statistic::Value(reading), number)
+        } else {
+            let statistic = Statistic::Compare {
+                reading,
+                denominators: vec![self.baseline(&sentence.object, &subject)?],
+                numerator: subject,
+                larger_is_better,
+                comparison: Comparison::Difference,
+            };
+            (format!("difference in {label}"), statistic, 0.0)
+        };
+
+        Ok(Test {
+            name,
+            experiment: self.experiment.spec.name.clone(),
+            select,
+            each: self.axes(table.get("each"))?,
+            statistic,
+            criterion: sentence.criterion(centre, larger_is_better),
+            estimand: Estimand::Mean,
+            uncontrolled: None,
+            measured: None,
+        })
+    }
+
+    /// Returns whether higher values are better; `None` if that differs between the tasks that a claim reads.
+    fn direction(&self, metric: &str, subject: &Axes, select: &Selection) -> Option<bool> {
+        let fields = &self.metrics;
+        let Some(field) = fields.iter().find(|field| field.name == metric) else {
+            return Some(self.experiment.spec.maximised.contains(metric));
+        };
+
+        let mut directions = self
+            .points
+            .iter()
+            .filter(|point| select.takes(point) && grid::has(point, subject))
+            .map(|point| field.is_higher_better_at(point));
+        let first = directions.next().unwrap_or(field.higher_is_better);
+        directions.all(|other| other == first).then_some(first)
+    }
+
+    /// Returns the scale of a comparison across tasks: that of the claim or its margin, or else the default.
+    fn scale(
+        &self,
+        table: &Table<'_>,
+        sentence: &Sentence,
+        is_across_tasks: bool,
+    ) -> Resolved<Option<Scale>> {
+        let declared = table.word("differences", &Scale::WORDS);
+
+        let problem = match (sentence.scale, declared) {
+            (Some(Scale::Relative), _) if !is_across_tasks => {
+                "a margin in % needs a comparison across `tasks`; give it in the metric's units"
+            }
+            (_, Some(_)) if !is_across_tasks => {
+                "`differences` needs a comparison across `tasks`; remove it"
+            }
+            (Some(margin), Some(declared)) if margin != declared => {
+                "a margin in % is relative, and any other is absolute; remove `differences`, or change the margin"
+            }
+            (margin, declared) => {
+                let scale = margin.or(declared).or(self.properties.scale);
+                return Ok(is_across_tasks.then_some(scale.unwrap_or(Scale::Both)));
+            }
+        };
+        self.problem(problem)
+    }
+
+    /// Returns the axes whose runs a test combines: the folds, and the tasks of a comparison that reads several.
+    /// Also returns whether the tasks are among them.
+    fn pool(&self, test: &Test, tuned: &[String]) -> Resolved<(Vec<String>, bool)> {
+        let task = self.properties.task_axis.map(|axis| &axis.name);
+        let fold = self.properties.fold_axis.map(|axis| &axis.name);
+        if let Some(axis) = task
+            .into_iter()
+            .chain(fold)
+            .find(|axis| tuned.contains(axis))
+        {
+            return self.problem(format!(
+                "`{axis}` is not a setting, so remove it from `tune`"
+            ));
+        }
+
+        let task = task.filter(|axis| self.compares_across(test, axis));
+        let pooled = task.into_iter().chain(fold).cloned().collect();
+        Ok((pooled, task.is_some()))
+    }
+
+    /// Returns whether a test is a comparison that reads several values of an axis as one.
+    fn compares_across(&self, test: &Test, axis: &str) -> bool {
+        let Statistic::Compare {
+            numerator,
+            denominators,
+            ..
+        } = &test.statistic
+        else {
+            return false;
+        };
+
+        let selected = self.points.iter().filter(|point| test.select.takes(point));
+        let is_fixed = denominators
+            .iter()
+            .chain([numerator])
+            .any(|side| side.get(axis).is_some());
+        let is_separated = test.each.iter().any(|name| name == axis);
+        varying_axes(selected).contains(axis) && !is_fixed && !is_separated
+    }
+
+    /// Returns the groups of a test at all sizes.
+    fn groups(&self, test: &Test) -> Vec<Group> {
+        Size::ALL
+            .map(|size| groups(&self.experiment.spec, test, size))
+            .concat()
+    }
+
+    fn problem<T>(&self, message: impl Into<String>) -> Resolved<T> {
+        Err(Problem::new(self.span, message).into())
+    }
+
+    /// Adds to `each` the axes that vary within a side and are not tuned.
+    fn range_over_untuned(&self, test: &mut Test, tuned: &[String]) -> Resolved<()> {
+        let varying: BTreeSet<String> = self
+            .groups(test)
+            .iter()
+            .flat_map(|group| std::iter::once(&group.points).chain(&group.against))
+            .flat_map(|side| varying_axes(side.iter()))
+            .collect();
+        test.each
+            .extend(varying.into_iter().filter(|axis| !tuned.contains(axis)));
+
+        let has_all_sides = self
+            .groups(test)
+            .iter()
+            .any(|group| !group.points.is_empty() && !group.against.iter().any(Vec::is_empty));
+        if has_all_sides {
+            Ok(())
+        } else if test.each.is_empty() {
+            self.problem("no run has all the values that the claim names")
+        } else {
+            self.problem(format!(
+                "the two sides never have the same {}; list the axes that each side may choose in `tune`",
+                test.each.join(" and ")
+            ))
+        }
+    }
+
+    /// Returns the object of the sentence if it is a number.
+    fn number(&self, sentence: &Sentence, subject: &Axes) -> Resolved<Option<f64>> {
+        let value = Value::parse(&sentence.object);
+        let number = value.as_f64();
+        if sentence.verb == Verb::Reaches {
+            if number.is_none() {
+                return self.problem(format!(
+                    "expected a number in the metric's units, found `{value}`"
+                ));
+            }
+        } else if number.is_some()
+            && let Some(axis) = subject.names().find(|axis| self.has(axis, &value))
+        {
+            return self.problem(format!(
+                "`{value}` could be a setting or a result; write `{axis}={value}`, or `reaches {value}`"
+            ));
+        }
+        Ok(number)
+    }
+
+    fn baseline(&self, text: &str, subject: &Axes) -> Resolved<Axes> {
+        let baseline = self.side(text)?;
+        match self
+            .points
+            .iter()
+            .find(|point| grid::has(point, subject) && grid::has(point, &baseline))
+        {
+            Some(point) => self.problem(format!(
+                "the runs with {point} are on both sides of the comparison"
+            )),
+            None => Ok(baseline),
+        }
+    }
+
+    fn metric(&self, given: Option<&str>) -> Resolved<String> {
+        let known: Vec<&str> = self
+            .experiment
+            .spec
+            .descriptions
+            .keys()
+            .map(String::as_str)
+            .collect();
+        let fields = &self.metrics;
+        let mut recorded = known.clone();
+        recorded.retain(|name| !self.experiment.spec.is_target(name));
+        match (given, fields.first(), recorded.as_slice()) {
+            (Some(given), ..) => resolve("metric", given, fields, &known, self.span),
+            (None, Some(first), _) => Ok(first.name.clone()),
+            (None, None, [only]) => Ok((*only).to_owned()),
+            _ => self.problem(format!("add `on METRIC`, with one of: {}", list(&known))),
+        }
+    }
+
+    fn axis(&self, given: &str, span: Span) -> Resolved<String> {
+        let fields = self.properties.axes;
+        resolve(
+            "axis",
+            given,
+            fields,
+            &self.experiment.spec.axis_names(),
+            span,
+        )
+    }
+
+    fn axes(&self, node: Option<Node<'_>>) -> Resolved<Vec<String>> {
+        node.map(Node::items)
+            .unwrap_or_default()
+            .into_iter()
+            .filter_map(|item| Some(self.axis(item.child("name").line()?, item.span)))
+            .collect()
+    }
+
+    fn has(&self, axis: &str, value: &Value) -> bool {
+        self.points
+            .iter()
+            .any(|point| point.get(axis) == Some(value))
+    }
+
+    /// Finds the one axis among `axes` that has this value.
+    fn value(&self, axes: &[&str], text: &str, span: Span) -> Resolved<(String, Value)> {
+        let readings = [
+            Value::from(text),
+            Value::parse(text),
+            Value::parse(&text.to_lowercase()),
+        ];
+        let mut matches = Vec::new();
+        for &axis in axes {
+            if let Some(value) = readings.iter().find(|value| self.has(axis, value)) {
+                matches.push((axis.to_owned(), value.clone()));
+            }
+        }
+
+        match matches.as_slice() {
+            [only] => Ok(only.clone()),
+            [(first, _), (second, _), ..] => self.problem(format!(
+                "`{text}` is ambiguous; write `{first}={text}` or `{second}={text}`"
+            )),
+            [] => {
+                let values: BTreeSet<String> = self
+                    .points
+                    .iter()
+                    .flat_map(Axes::iter)
+                    .filter(|(axis, _)| axes.contains(axis))
+                    .map(|(_, value)| value.to_string())
+                    .collect();
+                let known = values.iter().map(String::as_str);
+                Err(Problem::unknown(span, "axis value", text, known).into())
+            }
+        }
+    }
+
+    /// Reads a value of any axis, or else `AXIS=VALUE`.
+    fn setting(&self, text: &str) -> Resolved<(String, Value)> {
+        let bare = self.value(&self.experiment.spec.axis_names(), text.trim(), self.span);
+        if bare.is_err()
+            && let Some((axis, value)) = text.split_once('=')
+        {
+            let axis = self.axis(axis.trim(), self.span)?;
+            return self.value(&[&axis], value.trim(), self.span);
+        }
+        bare
+    }
+
+    /// Reads one side: values or `AXIS=VALUE`, separated by commas.
+    fn side(&self, text: &str) -> Resolved<Axes> {
+        // A value may itself contain commas.
+        let parts = if self.setting(text).is_ok() {
+            vec![text]
+        } else {
+            text.split(',').collect()
+        };
+
+        let mut side = Axes::new();
+        for part in parts.into_iter().filter(|part| !part.is_empty()) {
+            let (axis, value) = self.setting(part)?;
+            if side.get(&axis).is_some() {
+                return self.problem(format!(
+                    "`{text}` has two values of `{axis}`; write one claim for each"
+                ));
+            }
+            side.set(axis, value);
+        }
+        Ok(side)
+    }
+
+    fn selection(&self, table: &Table<'_>) -> Resolved<Selection> {
+        let mut select = Selection::default();
+        for entry in table.entries("where", "axis values") {
+            let axis = self.axis(entry.key, entry.key_span)?;
+            let choice = if entry.value.is_table() {
+                axes::choice(entry)
+            } else {
+                let mut values = Vec::new();
+                for given in axes::free_values(entry).unwrap_or_default() {
+                    let (_, value) = self.value(&[&axis], &given.to_string(), entry.span)?;
+                    values.push(value);
+                }
+                Some(Choice::Values(values))
+            };
+            if let Some(choice) = choice {
+                select.0.insert(axis, choice);
+            }
+        }
+        Ok(select)
+    }
+}
+
+/// Returns the name of an axis or metric that is given by its column or its name.
+fn resolve(
+    what: &str,
+    given: &str,
+    fields: &[Field],
+    known: &[&str],
+    span: Span,
+) -> Resolved<String> {
+    let field = fields.iter().find(|field| field.column == given);
+    let name = field.map_or_else(|| Field::name_of(given), |field| field.name.clone());
+    if known.contains(&name.as_str()) {
+        Ok(name)
+    } else {
+        Err(Problem::unknown(span, what, given, known.iter().copied()).into())
+    }
+}

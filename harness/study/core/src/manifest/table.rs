@@ -1,0 +1,99 @@
+//! What the harness asks of a study that has been read.
+
+use std::collections::BTreeSet;
+
+use harness_core::Value;
+use harness_core::encoding::Encode as _;
+use harness_core::manifest::plugin::Table;
+use harness_core::manifest::{Field, Origin, PluginTable, Properties, Rules, Target};
+
+use super::{scoring, targets};
+use crate::model::Study;
+
+impl PluginTable for Study {
+    fn key(&self) -> &'static str {
+        Self::KEY
+    }
+
+    fn properties(&self) -> Properties<'_> {
+        let (task_axis, fold_axis) = (self.task_axis(), self.fold_axis());
+        Properties {
+            origin: if self.is_imported() {
+                Origin::Imported(&self.results)
+            } else {
+                Origin::Script
+            },
+            folder: Some(&self.folder),
+            shared: &self.shared,
+            listed_runs: self.runs.as_deref(),
+            axes: &self.axes,
+            metrics: &self.metrics,
+            targets: &self.targets,
+            task_axis,
+            fold_axis,
+            scale: self.scale,
+            tunes_in_claims: true,
+            can_confirm: !self.is_imported() && task_axis.is_none() && fold_axis.is_none(),
+            has_own_summary: true,
+            ..Properties::default()
+        }
+    }
+
+    fn adapt_target(&self, target: Target) -> Result<Target, &'static str> {
+        targets::adapt(self, target)
+    }
+
+    fn read_rules(&self, claim: &Table<'_>) -> Option<Rules> {
+        Some(scoring::rules(claim, self))
+    }
+
+    /// These keys say how the script is started and how its output is read.
+    fn encoded_keys(&self) -> Vec<(&'static str, String)> {
+        let mut keys = vec![
+            ("axes", encode_fields(&self.axes)),
+            ("failures", self.failures_diverge.encoded()),
+            ("folder", self.folder.encoded()),
+            ("metrics", encode_fields(&self.metrics)),
+            ("pattern", self.patterns.encoded()),
+            ("results", self.results.encoded()),
+            ("seeds", self.seeds.encoded()),
+            ("step", self.step.encoded()),
+        ];
+        // Records that predate this key stay current while it is unset.
+        if !self.step_lines.is_empty() {
+            let lines = self.step_lines.iter();
+            let names: Vec<_> = lines.map(|(metric, line)| (metric, line.name())).collect();
+            keys.push(("step-line", names.encoded()));
+        }
+        keys
+    }
+
+    /// The script must receive the value as it was typed. If the text could have been pasted from a report, the
+    /// manifest's spelling is kept, so that the existing runs are found.
+    fn record_spelling(&mut self, axis: &str, value: &Value, typed: &str) {
+        let Some(field) = self.axes.iter_mut().find(|field| field.name == axis) else {
+            return;
+        };
+        let shown = value.to_string();
+        let is_fraction = matches!(value, Value::Float(_));
+
+        // `0.001` means the manifest's `1e-3`, and `1000` its `1e3`, but `1` does not mean `1.0`.
+        if field.spellings.contains_key(&shown) && typed == field.format_value(value) {
+            return;
+        }
+        field.spellings.insert(shown.clone(), typed.to_owned());
+
+        // The manifest does not know this spelling, so the report has to show it.
+        if is_fraction && typed != shown {
+            self.names.entry(shown).or_insert_with(|| typed.to_owned());
+        }
+    }
+}
+
+fn encode_fields(fields: &[Field]) -> String {
+    let fields: BTreeSet<_> = fields
+        .iter()
+        .map(|field| (&field.column, field.higher_is_better, &field.spellings))
+        .collect();
+    fields.encoded()
+}

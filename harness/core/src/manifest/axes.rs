@@ -1,11 +1,13 @@
 //! Reads axes, per-size values and selections.
 
+pub(super) mod cases;
+
 use std::collections::BTreeMap;
 
 use super::keys::CONDITION;
 use super::metrics::resolve_entries;
+use super::range;
 use super::reader::{Node, Table};
-use super::{cases, range};
 use crate::axes::Axes;
 use crate::diagnostics::Problem;
 use crate::model::{Choice, Selection};

@@ -1,8 +1,9 @@
 //! Overrides axis values and tuning for one run.
 
+use super::axes::cases;
+use super::domains;
 use super::rules::{MAX_STEPS, is_step, too_many};
 use super::tuning::{metric_names, missing_direction, tuning};
-use super::{cases, domains};
 use crate::axes::Axes;
 use crate::diagnostics::{list, nearest};
 use crate::grid::{self, MAX_POINTS};

@@ -5,12 +5,12 @@
 
 use std::collections::BTreeSet;
 
-use super::axes::{Grid, check_axis_name, values};
-use super::range;
-use super::reader::{Node, Table};
+use super::{Grid, check_axis_name, values};
 use crate::axes::Axes;
 use crate::diagnostics::{Problem, list};
 use crate::grid::MAX_POINTS;
+use crate::manifest::range;
+use crate::manifest::reader::{Node, Table};
 use crate::value::Value;
 
 /// Reads the cases, and expands their arrays and ranges.
@@ -87,7 +87,7 @@ fn expand(case: Node<'_>, defaults: &Axes, max_points: usize) -> Option<Vec<Axes
 }
 
 /// Returns `base` with every combination of the values of some axes.
-pub(super) fn combinations(base: &Axes, lists: &[(&str, Vec<Value>)]) -> Vec<Axes> {
+pub(in crate::manifest) fn combinations(base: &Axes, lists: &[(&str, Vec<Value>)]) -> Vec<Axes> {
     let mut points = vec![base.clone()];
     for (axis, values) in lists {
         let with_each = |point: Axes| {
@@ -102,7 +102,7 @@ pub(super) fn combinations(base: &Axes, lists: &[(&str, Vec<Value>)]) -> Vec<Axe
 
 /// Returns the element of valid `cases` from which a grid point comes. Through `defaults`, several may match it, and the
 /// one with the most keys is meant.
-pub(super) fn source<'a>(cases: Node<'a>, point: &Axes) -> Option<Node<'a>> {
+pub(in crate::manifest) fn source<'a>(cases: Node<'a>, point: &Axes) -> Option<Node<'a>> {
     let is_source = |node: &Node<'_>| {
         let block = expand(*node, &Axes::new(), usize::MAX).unwrap_or_default();
         block.iter().any(|case| crate::grid::has(point, case))
@@ -125,7 +125,7 @@ fn is_same_method(one: &Axes, other: &Axes) -> bool {
 }
 
 /// Gives these values to the cases that have an axis, and leaves the others alone.
-pub(super) fn with_values(cases: &[Axes], axis: &str, values: &[Value]) -> Vec<Axes> {
+pub(in crate::manifest) fn with_values(cases: &[Axes], axis: &str, values: &[Value]) -> Vec<Axes> {
     let lists = [(axis, values.to_vec())];
     let changed = cases.iter().flat_map(|case| match case.get(axis) {
         Some(_) => combinations(case, &lists),
@@ -135,7 +135,7 @@ pub(super) fn with_values(cases: &[Axes], axis: &str, values: &[Value]) -> Vec<A
 }
 
 /// Removes an axis from the cases, and drops those that become empty or duplicates.
-pub(super) fn without(cases: &[Axes], axis: &str) -> Vec<Axes> {
+pub(in crate::manifest) fn without(cases: &[Axes], axis: &str) -> Vec<Axes> {
     let removed = [axis.to_owned()];
     let remaining = cases.iter().map(|case| case.without(&removed));
     distinct(remaining.filter(|case| !case.is_empty()))
@@ -151,7 +151,7 @@ fn distinct(cases: impl Iterator<Item = Axes>) -> Vec<Axes> {
 ///
 /// # Errors
 /// An omitted axis on which those cases differ, or an axis that the method does not have.
-pub(super) fn complete(cases: &[Axes], given: &Axes) -> Result<Axes, String> {
+pub(in crate::manifest) fn complete(cases: &[Axes], given: &Axes) -> Result<Axes, String> {
     let own: Vec<&Axes> = cases
         .iter()
         .filter(|it| is_same_method(it, given))

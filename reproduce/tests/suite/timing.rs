@@ -169,6 +169,9 @@ fn an_export_has_the_stored_times_even_without_the_tables() {
     let first = export("one");
     assert!(String::from_utf8_lossy(&first["values.csv"]).contains(",seconds,100,0.4999"));
 
+    let (code, _, errors) = folder.run(&["export", "first", "current"]);
+    assert!(code == Some(0) && !errors.contains("outdated"), "{errors}");
+
     fs::remove_dir_all(folder.path().join("runs/tables")).expect("the tables exist");
     assert_same_files(&first, &export("two"));
 

@@ -118,7 +118,7 @@ impl ReportSet {
         };
 
         if let Some(report) = &mut report.report {
-            ignore_times(folder, &key.0, report);
+            ignore_times(folder, &key.0, &mut report.cells);
         }
 
         let mut inputs = Inputs::read(project, folder);

@@ -17,6 +17,7 @@ use crate::publish::inputs::{Inputs, with_digest};
 use crate::publish::latest;
 use crate::run::request::RunRequest;
 use crate::run::request::selection::{Selected, select};
+use crate::run::timing::stored::ignore_times;
 use crate::run::variant::{self, named};
 use crate::workspace::layout::COMMITTED;
 use crate::workspace::{Project, typed_paths};
@@ -196,5 +197,7 @@ fn variant_changes(
     let mut selected = selected.clone();
     variant::refusal::leave_out_refused(&mut selected, request, &engine)?;
     let work = selected.work(root_seed);
-    Ok(cached_runs::of_cells(project, engine, work, &recorded, rows)?.unwrap_or(changes))
+    let mut rows = rows.to_vec();
+    ignore_times(folder, slug, &mut rows);
+    Ok(cached_runs::of_cells(project, engine, work, &recorded, &rows)?.unwrap_or(changes))
 }

@@ -6,7 +6,7 @@ use std::path::Path;
 
 use anyhow::{Context as _, Result, ensure};
 use harness_core::timing::Timings;
-use harness_report::{Report, write_atomically};
+use harness_report::{CellRow, write_atomically};
 use serde::{Deserialize, Serialize};
 
 const FILE: &str = "timings.json";
@@ -54,9 +54,9 @@ pub(crate) fn read(folder: &Path) -> Result<Timings> {
 }
 
 /// Gives the cells of a timed report the digests of their results alone, which are equal in all runs.
-pub(crate) fn ignore_times(folder: &Path, slug: &str, report: &mut Report) {
+pub(crate) fn ignore_times(folder: &Path, slug: &str, rows: &mut [CellRow]) {
     let Ok(timings) = read(folder) else { return };
-    for row in &mut report.cells {
+    for row in rows {
         if let Some(times) = timings.cells.get(&row.cell(slug).id().to_string()) {
             row.digest.clone_from(&times.digest);
         }

@@ -17,6 +17,8 @@ CHUNK_ENTRIES = 2**18
 TILE_COST = 8
 # The number of moments that stand for the rows of a cell, if these differ on only one axis.
 MOMENTS = 12
+# Rows that can be condensed are first condensed in blocks of this size, whose sorting stays in the cache.
+BLOCK_ROWS = 2**15
 
 
 class _Cells(NamedTuple):
@@ -44,16 +46,24 @@ def weighted_nodes(
     """
     count, dimension = data.shape
     span = (high - low) / (1 - 2 * MARGIN)
-    positions = np.subtract(data.T, low[:, None], order="C")
-    positions /= np.where(span > 0, span, 1)[:, None]
-    positions += MARGIN
-    positions *= per_axis
     strides = per_axis ** np.arange(dimension)[::-1]
-    # Each row adds its mass to the nodes' weights, and its label to their sums of labels.
-    masses = [np.ones(count)] if labels is None else [np.ones(count), labels]
-    cells = _Cells(positions, masses, *_group(positions, per_axis))
-    if count >= 4 * MOMENTS * len(cells.counts):
-        cells = _condense(cells)
+
+    def place(rows: slice) -> _Cells:
+        positions = np.subtract(data[rows].T, low[:, None], order="C")
+        positions /= np.where(span > 0, span, 1)[:, None]
+        positions += MARGIN
+        positions *= per_axis
+        # Each row adds its mass to the nodes' weights, and its label to their sums of labels.
+        masses = [np.ones(positions.shape[1]), *([] if labels is None else [labels[rows]])]
+        return _cells(positions, masses, per_axis)
+
+    cells = place(slice(BLOCK_ROWS))
+    if count > BLOCK_ROWS and len(cells.order) == BLOCK_ROWS:
+        cells = place(slice(None))
+    elif count > BLOCK_ROWS:
+        blocks = [cells, *(place(slice(start, start + BLOCK_ROWS)) for start in range(BLOCK_ROWS, count, BLOCK_ROWS))]
+        masses = [np.concatenate(parts) for parts in zip(*(block.masses for block in blocks))]
+        cells = _cells(np.hstack([block.positions for block in blocks]), masses, per_axis)
     positions, masses, order, counts = cells
 
     sums = np.zeros((len(masses), per_axis**dimension))
@@ -78,6 +88,12 @@ def weighted_nodes(
     if labels is not None:
         nodes = np.column_stack([nodes, sums[1, used] / weights[used]])
     return nodes, weights[used] / count
+
+
+def _cells(positions: Array, masses: list[Array], per_axis: int) -> _Cells:
+    """Groups the rows, and condenses them if that pays."""
+    cells = _Cells(positions, masses, *_group(positions, per_axis))
+    return _condense(cells) if len(cells.order) >= 4 * MOMENTS * len(cells.counts) else cells
 
 
 def _group(positions: Array, per_axis: int) -> tuple[Array, Array]:

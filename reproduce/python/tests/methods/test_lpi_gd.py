@@ -203,6 +203,17 @@ def test_moments_change_little_of_the_interpolation_error(per_axis, degree, labe
     assert abs(polynomial) < 1e-9 and 0 < abs(condensed - row_by_row) < 1e-3 * abs(row_by_row)
 
 
+@pytest.mark.parametrize("columns", [1, 2])
+def test_blocks_of_rows_give_the_same_weights(columns, monkeypatch):
+    rng = np.random.default_rng(0)
+    data, labels = rng.uniform(size=(7001, columns)), rng.uniform(size=7001)
+    arguments = data, 8, 2, data.min(axis=0), data.max(axis=0), labels
+    whole = _interpolation.weighted_nodes(*arguments)
+    monkeypatch.setattr(_interpolation, "BLOCK_ROWS", 1000)
+    for found, expected in zip(_interpolation.weighted_nodes(*arguments), whole):
+        np.testing.assert_allclose(found, expected, rtol=1e-8)
+
+
 def test_the_plot_shows_the_history():
     result = solve()
     left, right = result.plot("steps.png").axes

@@ -145,7 +145,10 @@ def _measure(path: Array, rows: Any, direction: Array) -> tuple[Array, Array]:
     for t in np.flatnonzero(np.sin(angles) < 1e-3):
         unit = path[t] / norms[t]
         angles[t] = 2 * math.atan2(np.linalg.norm(unit - direction), np.linalg.norm(unit + direction))
-    return angles, np.ascontiguousarray(path @ rows.T).min(axis=1) / norms
+    if isinstance(rows, np.ndarray):
+        return angles, (path @ rows.T).min(axis=1) / norms
+    # A sparse product with all iterates at once would first transpose them.
+    return angles, np.array([(rows @ w).min() for w in path]) / norms
 
 
 def _read_iterates(iterates: Any, dimension: int) -> Array:

@@ -7,9 +7,10 @@
 //! The experiments use [`separate`](crate::problems::separator::separate) instead, because their
 //! published results depend on its last bits.
 
-use harness_numerics::kernels::{axpy, dot, norm, squared_norm};
+use harness_numerics::kernels::{axpy, dot, inlined, norm, squared_norm, vectorised_call};
 
 use crate::extremes::max_or_nan;
+use crate::fast::epoch::add_rows;
 use crate::fast::matrix::Matrix;
 use crate::problems::separator::{NoSeparator, TOLERANCE};
 
@@ -194,18 +195,36 @@ impl ActiveSet {
         let mut coordinates = vec![0.0; self.basis.len()];
         // Gram–Schmidt leaves errors in proportion to what it removed, and n can be far shorter than the row.
         for _ in 0..4 {
-            let mut squares = 0.0;
-            for (coordinate, vector) in coordinates.iter_mut().zip(&self.basis) {
-                let correction = dot(vector, &normal);
-                axpy(-correction, vector, &mut normal);
-                *coordinate += correction;
-                squares += correction * correction;
-            }
-            if squares.sqrt() * length <= 10.0 * squared_norm(&normal) {
+            let removed = self.orthogonalise(&mut normal, &mut coordinates);
+            if removed * length <= 10.0 * squared_norm(&normal) {
                 break;
             }
         }
         (normal, combine(&coordinates, &self.transform))
+    }
+
+    /// Moves a vector's components along the basis to `coordinates`, and returns their length.
+    fn orthogonalise(&self, vector: &mut [f64], coordinates: &mut [f64]) -> f64 {
+        /// A block of basis vectors is still in the cache when it is subtracted, in one pass.
+        const BLOCK: usize = 4;
+        vectorised_call(
+            #[inline(always)]
+            || {
+                let mut squares = 0.0;
+                for (block, coordinates) in
+                    self.basis.chunks(BLOCK).zip(coordinates.chunks_mut(BLOCK))
+                {
+                    let corrections = &mut [0.0; BLOCK][..block.len()];
+                    for (at, correction) in corrections.iter_mut().enumerate() {
+                        *correction = -inlined::dot(&block[at], vector);
+                        coordinates[at] -= *correction;
+                        squares += *correction * *correction;
+                    }
+                    add_rows(block.iter().map(Vec::as_slice), corrections, vector);
+                }
+                squares.sqrt()
+            },
+        )
     }
 
     fn add(&mut self, index: usize, mut normal: Vec<f64>, mut coefficients: Vec<f64>, alpha: f64) {
@@ -265,8 +284,9 @@ fn products(rows: &[Vec<f64>], vector: &[f64]) -> Vec<f64> {
 /// Returns Σ cᵢ rowᵢ, which is empty if there are no rows.
 fn combine(coefficients: &[f64], rows: &[Vec<f64>]) -> Vec<f64> {
     let mut sum = vec![0.0; rows.first().map_or(0, Vec::len)];
-    for (coefficient, row) in coefficients.iter().zip(rows) {
-        axpy(*coefficient, row, &mut sum);
-    }
+    vectorised_call(
+        #[inline(always)]
+        || add_rows(rows.iter().map(Vec::as_slice), coefficients, &mut sum),
+    );
     sum
 }

@@ -126,7 +126,7 @@ pub fn divided_step(rows: &Rows, step: f64, softmax: &mut [f64], weights: &mut [
 /// Computes w ← w + Σ cₙ xₙ in row order. Adding four rows per pass saves three of four stores, whose
 /// speed depends on the alignment of `weights`.
 #[inline(always)]
-fn add_rows<'a>(
+pub(super) fn add_rows<'a>(
     mut rows: impl Iterator<Item = &'a [f64]>,
     coefficients: &[f64],
     weights: &mut [f64],

@@ -8,9 +8,9 @@ use harness_core::value::Value;
 use harness_report::{Results, list};
 use kit_race::names::STRONG_ADAM;
 
-use super::leaderboard::{Exchange, MAX_COLUMNS, is_entry_claim};
+use super::leaderboard::{Exchange, MAX_COLUMNS};
 use super::runs::ScoredRun;
-use super::{Comparison, EXPERIMENT, Leaderboard, Standing, display_name, unit};
+use super::{Comparison, EXPERIMENT, Leaderboard, Standing, display_name, is_entry_claim, unit};
 
 impl Leaderboard<'_> {
     /// Compares each method under test with the baselines, and stores the comparisons and the answers.

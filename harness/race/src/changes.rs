@@ -9,9 +9,8 @@ use kit_race::names;
 use polars::prelude::{NamedFrom, Series};
 
 use super::comparison::corrected;
-use super::leaderboard::is_entry_claim;
 use super::runs::{Case, Runs, ScoredRun, differences, replicate_scores};
-use super::{NAME, RUNS};
+use super::{NAME, RUNS, is_entry_claim};
 
 /// The confidence level of all methods' changes together.
 const LEVEL: f64 = 0.95;

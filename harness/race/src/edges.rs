@@ -14,9 +14,8 @@ use harness_report::{Report, fall_beyond_edge, list};
 use kit_race::MAX_SCORE;
 use kit_race::names::{self, LINEAR, LOSS, SCORE, Scalar, step_size_rank};
 
-use super::leaderboard::is_entry_claim;
 use super::runs::{Case, Runs, ScoredRun, scalars_by_run};
-use super::{EXPERIMENT, RUNS, display_name, short_name};
+use super::{EXPERIMENT, RUNS, display_name, is_entry_claim, short_name};
 
 /// The scalars of one tuning trial, by name.
 type Trial = BTreeMap<String, f64>;

@@ -29,17 +29,6 @@ const ERROR_RATE: f64 = 0.05;
 /// With more methods under test, tables have a column of comparisons for the best one only.
 pub(super) const MAX_COLUMNS: usize = 4;
 
-/// Returns the id of the claim that entry number `index` beats every baseline.
-pub(super) fn entry_claim(index: usize) -> String {
-    format!("E{}", index + 1)
-}
-
-/// Returns whether a claim has an id that [`entry_claim`] gives.
-pub(super) fn is_entry_claim(id: &str) -> bool {
-    let number = id.strip_prefix('E');
-    number.is_some_and(|number| number.parse::<usize>().is_ok())
-}
-
 /// A question and its answer.
 #[derive(Clone, Debug)]
 pub(super) struct Exchange {

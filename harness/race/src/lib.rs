@@ -66,6 +66,17 @@ fn has_checks(manifest: &Manifest) -> bool {
         .any(|spec| ![EXPERIMENT, Race::REFERENCE].contains(&spec.name.as_str()))
 }
 
+/// Returns the id of the claim that entry number `index` beats every baseline.
+fn entry_claim(index: usize) -> String {
+    format!("E{}", index + 1)
+}
+
+/// Returns whether a claim has an id that [`entry_claim`] gives.
+fn is_entry_claim(id: &str) -> bool {
+    let number = id.strip_prefix('E');
+    number.is_some_and(|number| number.parse::<usize>().is_ok())
+}
+
 /// Returns the name by which users know an axis value: an entry's id without its digest.
 fn short_name<'a>(manifest: &'a Manifest, value: &'a str) -> &'a str {
     if names::is_entry(value) {

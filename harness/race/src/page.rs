@@ -8,9 +8,9 @@ use minijinja::{Value, context};
 
 use super::chart::CHART;
 use super::citation::{bibtex, made_by};
-use super::leaderboard::{Exchange, is_entry_claim};
+use super::leaderboard::Exchange;
 use super::tables::{TextTable, tables};
-use super::{EXPERIMENT, Leaderboard, REFERENCE_RUNS, has_checks};
+use super::{EXPERIMENT, Leaderboard, REFERENCE_RUNS, has_checks, is_entry_claim};
 use crate::bars::BarChart;
 
 /// Returns what the template `race.md` shows, as Markdown.

@@ -9,7 +9,7 @@ use kit_race::names::{RECIPE, SCORE};
 
 use super::entrants::{Entrant, Entrants};
 use super::prose::{describe_problem, replace_analyses};
-use crate::leaderboard::entry_claim;
+use crate::entry_claim;
 
 impl Entrants {
     /// Adds the entrants to a race's leaderboard, and replaces the race's claims by one for each method:

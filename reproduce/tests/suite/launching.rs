@@ -153,7 +153,8 @@ printf '%s\n' '{"executable":"./a\"b\\c","fresh":true}'"#;
 #[test]
 fn the_test_recipe_keeps_its_crates_unless_others_are_named() {
     let folder = tempdir().expect("a folder");
-    script(folder.path(), "cargo", "echo \"$*\"");
+    let cargo = r#"[ "$1" != metadata ] || set -- '{"build_directory":"unbuilt"}'; echo "$*""#;
+    script(folder.path(), "cargo", cargo);
     let core =
         "-p reproduce-core -p mspd -p sparsified-sgd -p lpi-gd -p sgd-max-margin -p resnet-scaling";
     for (arguments, expected) in [

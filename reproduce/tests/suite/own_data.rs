@@ -138,8 +138,10 @@ fn a_run_that_has_left_out_an_experiment_is_current() {
     // Only a boundary with an intercept separates these classes.
     let mut text = "age,score,group\n".to_owned();
     for row in 1..=14 {
-        let group = if row > 11 { "old" } else { "young" };
-        writeln!(text, "{row},0.{},{group}", row * 7 % 10).expect("a string");
+        // Sorted ages would be refused as row numbers.
+        let age = row * 5 % 14 + 1;
+        let group = if age > 11 { "old" } else { "young" };
+        writeln!(text, "{age},0.{},{group}", row * 7 % 10).expect("a string");
     }
     fs::write(world.path().join("people.csv"), text).expect("written");
     world.succeed(

@@ -15,6 +15,7 @@ use crate::own_data;
 use crate::records::committed::committed_folder;
 use crate::records::inputs::{Inputs, with_digest};
 use crate::records::latest;
+use crate::records::timings::ignore_times;
 use crate::request::ParsedRequest;
 use crate::selection::named;
 use crate::selection::refusal;
@@ -198,5 +199,7 @@ fn variant_changes(
     let mut selected = selected.clone();
     refusal::leave_out_refused(&mut selected, request, &engine)?;
     let work = selected.work(root_seed);
-    Ok(cached_runs::of_cells(project, engine, work, &recorded, rows)?.unwrap_or(changes))
+    let mut rows = rows.to_vec();
+    ignore_times(folder, slug, &mut rows);
+    Ok(cached_runs::of_cells(project, engine, work, &recorded, &rows)?.unwrap_or(changes))
 }

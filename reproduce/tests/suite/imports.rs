@@ -274,8 +274,11 @@ const CROSSINGS: &[(&str, &str)] = &[
     ("core", "manifest/paper manifest/keys/file"),
     // Adds the user's data to a request's papers.
     ("project", "selection"),
-    // Prepare the user's data, and record it among a run's inputs.
-    ("project", "run/conclude run/inputs run/runner"),
+    // Prepare the user's data, record it among a run's inputs, and describe it.
+    (
+        "project",
+        "run/conclude run/inputs run/runner run/variant_page",
+    ),
     // Look up the cached results of a run on the user's data.
     ("project", "run/explain staleness/warnings"),
     // Collect the comparison on the user's data, write its Parquet table, and name its curves.

@@ -6,10 +6,10 @@ use super::remedies::suggested;
 use super::{assert_contains, edit, page};
 use crate::own_programs::Folder;
 
-/// Creates a study whose method `b` runs `statement` after its first value. Standard error is discarded.
+/// Creates a study whose method `b` runs `statement` after its only value. Standard error is discarded.
 fn wrapped(statement: &str, wrapper: &str) -> Folder {
     let folder = python(&format!(
-        "print('loss', loss, flush=True)\nif method == 'b': {statement}"
+        "print('loss', loss, flush=True)\nif method == 'b': {statement}\nsys.exit()"
     ));
     folder.write("launch.sh", &format!("exec 2>/dev/null\n{wrapper}"));
     edit(&folder, "python3 train.py", "sh launch.sh");

@@ -24,6 +24,7 @@ pub(crate) struct Program {
 }
 
 /// The state that every command receives.
+#[expect(clippy::struct_excessive_bools, reason = "the options are independent")]
 pub struct Session {
     pub(crate) quiet: bool,
     pub(crate) verbose: bool,

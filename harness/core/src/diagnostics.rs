@@ -116,6 +116,7 @@ impl Problem {
     }
 
     /// Adds a note below the excerpt.
+    #[must_use]
     pub fn note(mut self, note: impl Into<String>) -> Self {
         self.notes.push(note.into());
         self

@@ -71,6 +71,7 @@ impl<'a> Node<'a> {
     }
 
     /// Returns this node with its key as the location of problems.
+    #[must_use]
     pub const fn at_key(self) -> Self {
         Self {
             span: self.key_span,
@@ -104,6 +105,7 @@ impl<'a> Node<'a> {
     }
 
     /// Returns the value under a key, or this node if the key is absent, so that there is always a span to report.
+    #[must_use]
     pub fn child(self, key: &str) -> Self {
         self.get(key).unwrap_or(self)
     }

@@ -1,11 +1,6 @@
 //! Compiles the tiled product once per precision and instruction set, and selects the widest vectors
 //! that the processor has and a row of the result fills.
 
-#![expect(
-    clippy::inline_always,
-    reason = "must be inlined into code that is compiled for wider vectors"
-)]
-
 /// One of pulp's instruction sets, which end at AVX2. `kernels::widest_call` gives the reason.
 #[derive(Clone, Copy)]
 struct Portable<S>(S);

@@ -161,7 +161,8 @@ impl<'a> Prober<'a> {
 
         let named = methods.iter().zip(&entrants.methods);
         let untuned = named.filter(|(entry, _)| entry.traits().is_rate_unknown);
-        for name in Vec::from_iter(untuned.map(|(_, entrant)| entrant.name.clone())) {
+        let names: Vec<_> = untuned.map(|(_, entrant)| entrant.name.clone()).collect();
+        for name in names {
             let warning = format!(
                 "No learning rate of {name} is tuned, because no argument scales its steps. If it has one, make that an argument."
             );

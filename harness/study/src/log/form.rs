@@ -117,7 +117,7 @@ impl<'a> Form<'a> {
             [.., name, count] if is_word(name) => Some(number::split_count(count)?.0),
             _ => None,
         };
-        let steps = step(&self.before).zip(step(&Vec::from_iter(fields(text))));
+        let steps = step(&self.before).zip(step(&fields(text).collect::<Vec<_>>()));
         steps.is_some_and(|(own, other)| other > own)
     }
 

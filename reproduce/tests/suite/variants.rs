@@ -107,7 +107,7 @@ fn axes_of_explicit_cases_can_be_set_and_cases_added() {
     let more = planned(&["--case", new]);
     assert_eq!(more.len(), own.len() + 2, "two replicates of one case");
     assert!(own.iter().all(|cell| more.contains(cell)));
-    let two = planned(&["--case", &new.replace("batch=3", "batch=3,5")]);
+    let two = planned(&["--case", &new.replace("batch=3", "batch=3,6")]);
     assert_eq!(two.len(), own.len() + 4);
     let set = planned(&["--set", "batch=1"]);
     assert!(

@@ -80,6 +80,13 @@ pub(crate) fn listen() -> Result<()> {
     Ok(())
 }
 
+/// Keeps an ignored SIGINT from being inherited, by a handler that does nothing. The tracker recognises a script's
+/// background jobs by that signal, and would otherwise excuse every process that was killed.
+pub(crate) fn reset_for_children() -> Result<()> {
+    signal_hook::flag::register(SIGINT, Arc::new(AtomicBool::new(false)))?;
+    Ok(())
+}
+
 /// Returns those of the signals that this process does not ignore, or all if that is unknown.
 ///
 /// Safe Rust cannot query `sigaction`, and macOS has no `/proc`. But a shell inherits the ignored signals, and POSIX

@@ -135,12 +135,17 @@ fn run_command(
     shorthand_word: Option<&str>,
 ) -> Result<Status> {
     // A download leaves nothing inconsistent, so Ctrl-C may end it at once.
-    if !matches!(command, Command::Data { .. }) {
+    let handles_signals = !matches!(command, Command::Data { .. });
+    if handles_signals {
         interrupt::listen()?;
     }
 
     if session.is_partial {
         handover::hand_over_if_incomplete(session, &command)?;
+    }
+    // The full program must still inherit the ignored signals, so this follows the hand-over.
+    if handles_signals {
+        interrupt::reset_for_children()?;
     }
     if let Some(word) = shorthand_word {
         shorthand::check(session, word)?;

@@ -7,7 +7,9 @@ use std::iter::successors;
 
 use harness_cell::ranges::{AtLeastOne, NonNegative, Positive};
 use harness_cell::{CellContext, CellError, CellResult, Experiment, Outcome};
+use harness_numerics::newton::Smooth;
 use harness_numerics::random::shuffle;
+use kit_linalg::symmetric_eigen;
 use kit_optimisers::{Average, Nesterov};
 use rand_chacha::ChaCha8Rng;
 use serde::Deserialize;
@@ -25,6 +27,8 @@ use crate::problems::points::Points;
 const BATCH: usize = 256;
 /// The number of nodes per axis at which the search for a grid stops.
 const MAX_PER_AXIS: usize = 4096;
+/// The number of samples from which the curvature is estimated.
+const CURVATURE_SAMPLES: usize = 1000;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "kebab-case")]
@@ -41,7 +45,7 @@ pub(crate) struct RunningTime {
     method: Name,
     /// The target accuracy ε.
     target: Positive,
-    /// The step size, in units of 1/L.
+    /// The step size, in units of the inverse [`curvature`].
     step_size: Positive,
     momentum: Option<NonNegative>,
     degree: Option<Degree>,
@@ -68,6 +72,19 @@ struct Batches<'a> {
 
 fn weighted_sum(loss: &Logistic, points: &Points, weights: &[f64]) -> Sum {
     loss.sum(&loss.rows(points), weights)
+}
+
+/// Estimates the Hessian's largest eigenvalue at θ = 0, where the logistic loss curves most. The bound L is looser in some
+/// replicates than in others, so a tuned step size in units of 1/L would diverge in some.
+fn curvature(instance: &Instance) -> Result<f64, CellError> {
+    let count = instance.points.count().min(CURVATURE_SAMPLES);
+    let points = instance.points.select(0..count);
+    let mut sum = weighted_sum(&instance.loss, &points, &points.equal_weights());
+
+    let width = instance.mean.minimiser.len();
+    let mut hessian = vec![0.0; width * width];
+    Smooth::hessian(&mut sum, &vec![0.0; width], &mut hessian);
+    Ok(symmetric_eigen(&hessian, width).map_err(bug)?.values[width - 1])
 }
 
 impl Oracle<'_> {
@@ -154,10 +171,10 @@ impl RunningTime {
 impl Experiment for RunningTime {
     fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let instance = &*cell.shared::<Setting>()?;
+        let step_size = *self.step_size / curvature(instance)?;
         let Some(mut oracle) = self.oracle(instance, cell)? else {
             return Err(bug("no grid is fine enough for this target"));
         };
-        let step_size = *self.step_size / instance.loss.constants()[0];
         let momentum = self.momentum.map_or(0.0, |momentum| *momentum);
         let is_stochastic = self.method == Name::Sgd;
 

@@ -34,7 +34,8 @@ fn cleaning_keeps_the_results_of_a_missing_plugin() -> anyhow::Result<()> {
     let message = error.expect_err("the study cannot be planned").to_string();
     assert!(message.contains("harness_cli::plugins()"), "{message}");
 
-    let cleanup = open(harness_cli::plugins())?.clean(stale, |_| Ok(0))?;
-    assert_eq!((cleanup.store.kept, cleanup.store.removed), (4, 0));
+    // Without build facts, only the script's runs are stored.
+    let cleanup = open(harness_cli::plugins())?.clean(!stale, |_| Ok(0))?;
+    assert_eq!(cleanup.script_runs, 4);
     Ok(())
 }

@@ -18,7 +18,7 @@ use harness_scheduler::{BuildFacts, Datasets, Engine, Options, Order, Work, par_
 use crate::one;
 
 /// The readers of the tables that a compiled paper may have.
-const PLUGINS: manifest::Plugins<'_> = &[&RacePlugin];
+pub(crate) const PLUGINS: manifest::Plugins<'_> = &[&RacePlugin];
 
 /// Returns the repository's `datasets` folder.
 pub fn datasets_folder() -> PathBuf {

@@ -4,7 +4,7 @@ use std::cell::{Cell as Slot, RefCell};
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use harness_core::manifest::{Manifest, read};
+use harness_core::manifest::{self, Manifest, Options};
 use harness_core::running::{CellContext, CellInputs};
 use harness_core::seeds::{ROOT_SEED, Streams};
 use harness_core::setup::{Sharing, Unshared};
@@ -12,7 +12,7 @@ use harness_core::snapshots::{NoSnapshots, Snapshots};
 use harness_core::{Axes, Cell, CellError, Outcome, Paper, Recorder, Run, Size, Value, grid};
 use harness_scheduler::Datasets;
 
-use crate::conformance::datasets_folder;
+use crate::conformance::{PLUGINS, datasets_folder};
 use crate::probe::{SetupCache, checkpoints, digest};
 
 /// Returns an experiment's first smoke point with some of its axes replaced.
@@ -175,7 +175,7 @@ pub fn continues(paper: &Paper, experiment: &str, axes: &Axes, stop_after: u32, 
 }
 
 pub(crate) fn manifest_of(paper: &Paper) -> Manifest {
-    match read(paper) {
+    match manifest::check(paper, "paper.toml", Options::with_plugins(PLUGINS)) {
         Ok(manifest) => manifest,
         Err(problems) => panic!("{problems}"),
     }

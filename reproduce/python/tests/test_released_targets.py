@@ -108,7 +108,8 @@ def test_only_the_interrupted_problem_continues():
     commit()
     [paper] = json.loads(succeed("stability --held-out --json"))["papers"]
     problems = {problem["name"]: problem for problem in paper["problems"]}
-    assert problems.pop("Stopped early")["result"] == "held"
+    # It tests C2, whose baseline still improves at the edge of `window`.
+    assert problems.pop("Stopped early")["result"] == "inconclusive"
     assert {name: problem["looks"] for name, problem in problems.items()} == LOOKS
 
     now = rows(TABLE)

@@ -70,7 +70,10 @@ def test_a_project_keeps_its_verdicts(revision, name):
 def test_the_template_of_an_entry_keeps_its_scores(stored, entry):
     old, new = assert_keeps_json(f"race{stored}", f"race {entry}.py {smoke()}")
     before, after = ({row["method"]: row["score"] for row in run["leaderboard"]} for run in (old, new))
-    assert after == pytest.approx(before)
+    assert after.keys() == before.keys()
+    # The baselines of `optimisers` now have wider ranges of step sizes.
+    unchanged = [entry] if entry == "lion" else before
+    assert [after[name] for name in unchanged] == pytest.approx([before[name] for name in unchanged])
 
 
 def test_the_template_for_networks_is_accepted():

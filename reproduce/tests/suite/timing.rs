@@ -130,6 +130,26 @@ fn the_winners_set_up_and_steps_count_and_nothing_committed_changes() {
 
 #[test]
 #[ignore = "needs Python"]
+fn noisy_times_get_more_rounds_unless_their_number_is_given() {
+    let folder = solvers();
+    // Every third replay takes twice as long.
+    let noise =
+        "    global replays\n    replays += 1\n    cost *= 1 + (replays % 3 == 0)\n    needed +=";
+    let experiment = EXPERIMENT.replace("    needed +=", noise);
+    folder.write(
+        "experiment.py",
+        &experiment.replace("now = 0", "now = replays = 0"),
+    );
+    for (option, rounds) in [("--time", 45), ("--time=15", 15)] {
+        let run = json(&folder.succeed(&["run", option, "--json"]));
+        let claims = folder.path().join(report(&run)).join("claims.json");
+        let claims = json(&fs::read_to_string(claims).expect("claims"));
+        assert_eq!(claims["claims"][0]["parts"][0]["n"], rounds);
+    }
+}
+
+#[test]
+#[ignore = "needs Python"]
 fn too_few_rounds_leave_a_claim_inconclusive_with_a_remedy() {
     let text = solvers().succeed(&["run", "--time=2"]);
     assert!(text.contains("inconclusive"), "{text}");

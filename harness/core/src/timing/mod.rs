@@ -15,7 +15,7 @@ pub use self::selection::timed_cells;
 use crate::model::{ExperimentSpec, Manifest, SECONDS, Seconds};
 use crate::run::{Curve, Run, RunTable};
 use crate::size::Size;
-use crate::statistics::median;
+use crate::statistics::{mean, median, standard_deviation};
 
 /// The start of the name of a curve that holds the times of one round.
 const ROUND: &str = "seconds:round-";
@@ -83,6 +83,16 @@ impl Timings {
             rounds.len() == self.rounds as usize
                 && rounds.all(|round| round.len() == times.steps.len())
         })
+    }
+
+    /// Returns the largest standard error of a cell's total time, as a fraction of that time.
+    pub fn relative_error(&self) -> f64 {
+        let errors = self.cells.values().map(|times| {
+            let totals = times.nanoseconds.iter().filter_map(|round| round.last());
+            let totals: Vec<f64> = totals.map(|total| *total as f64).collect();
+            standard_deviation(&totals) / mean(&totals) / (totals.len() as f64).sqrt()
+        });
+        errors.fold(0.0, f64::max)
     }
 
     /// Adds the times to the runs of a timed manifest, and says in each experiment's note how they were measured.

@@ -23,6 +23,10 @@ use crate::workspace::provenance::cpu;
 
 /// The rounds of an experiment with one replicate, whose confidence intervals are over them.
 const ROUNDS_ALONE: u32 = 15;
+/// The most rounds that such an experiment gets on a noisy machine.
+const ROUNDS_IF_NOISY: u32 = 45;
+/// The relative standard error of a time above which the machine counts as noisy.
+const NOISE: f64 = 0.02;
 /// The rounds of an experiment with several replicates, which only steady each replicate's time.
 const ROUNDS_PER_REPLICATE: u32 = 3;
 /// The time beyond which a run takes fewer rounds, unless the user has chosen their number.
@@ -86,6 +90,14 @@ impl TimingPlan {
         }
     }
 
+    /// Returns the rounds that may follow these; `None` if the user or the budget has fixed their number.
+    fn reserve(self, asked: TimingRounds) -> Option<Self> {
+        let affordable = BUDGET.div_duration_f64(self.round?) as u32;
+        let rounds = affordable.min(ROUNDS_IF_NOISY).saturating_sub(self.rounds);
+        let is_open = matches!(asked, TimingRounds::Automatic) && self.rounds == ROUNDS_ALONE;
+        (is_open && rounds > 0).then_some(Self { rounds, ..self })
+    }
+
     /// Says what the timing does, and how long it takes.
     pub fn describe(&self) -> String {
         let time = self
@@ -124,26 +136,41 @@ pub(super) fn time(
     let estimates: Vec<_> = plan.jobs().iter().map(|job| job.estimate).collect();
     let timing = TimingPlan::new(selection, request, asked, &estimates);
 
-    let rounds = timing.rounds;
-    let mut monitor = project.observer().monitor(&Batch {
-        plan: &plan,
-        jobs: 1,
-        purpose: Purpose::Timing { rounds },
-        store: &project.store(),
-        notes: &[timing.describe()],
-    });
-    let options = ReplayOptions {
-        rounds,
-        expected: tables,
-        stop: monitor.stop_flag(),
-        progress: &*monitor,
+    let replay = |timing: TimingPlan, note: String| {
+        let rounds = timing.rounds;
+        let mut monitor = project.observer().monitor(&Batch {
+            plan: &plan,
+            jobs: 1,
+            purpose: Purpose::Timing { rounds },
+            store: &project.store(),
+            notes: &[note],
+        });
+        let options = ReplayOptions {
+            rounds,
+            expected: tables,
+            stop: monitor.stop_flag(),
+            progress: &*monitor,
+        };
+        let replays = engine.replay(&plan, options);
+        monitor.end(replays.is_err());
+        replays.map_err(|error| explain(project, selection, error))
     };
-    let replays = engine.replay(&plan, options);
-    monitor.end(replays.is_err());
-    drop(plan);
-    let replays = replays.map_err(|error| explain(project, selection, error))?;
 
     let processor = cpu();
+    let mut replays = replay(timing, timing.describe())?;
+    let mut rounds = timing.rounds;
+    // Only the spread decides on more rounds. Looking at the differences too would inflate the rate of false verdicts.
+    let is_noisy = selection.papers.iter().any(|paper| {
+        let timings = replays.timings(paper.paper.slug, rounds, &processor);
+        timings.relative_error() > NOISE
+    });
+    if is_noisy && let Some(more) = timing.reserve(asked) {
+        let note = format!("the times vary, so we continue {}", more.describe());
+        replays.append(replay(more, note)?);
+        rounds += more.rounds;
+    }
+    drop(plan);
+
     let mut all = BTreeMap::new();
     for paper in &mut selection.papers {
         let slug = paper.paper.slug;

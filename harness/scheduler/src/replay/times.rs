@@ -110,6 +110,13 @@ impl Replays {
         Ok(())
     }
 
+    /// Appends further rounds of the same cells.
+    pub fn append(&mut self, later: Self) {
+        for (cell, rounds) in later.0 {
+            self.0.entry(cell).or_default().extend(rounds);
+        }
+    }
+
     /// Returns the times of one paper's cells. If one uses threads or waits in most rounds, its CPU time would flatter
     /// it, so all get the wall clock.
     pub fn timings(&self, slug: &str, rounds: u32, processor: &str) -> Timings {

@@ -95,10 +95,9 @@ pub mod plugin {
     pub use crate::records::committed::committed_folder;
     pub use crate::records::inputs::with_digest;
     pub use crate::staleness::is_report_stale;
-    pub use crate::staleness::recorded::read as read_recorded;
     pub use crate::staleness::smoke::has_result;
     pub use crate::variant::tables_folder;
     pub use crate::workspace::plugin::{
-        Entries, EntryInputs, EntrySupport, Hooks, OpenedSource, PairCheck, Plugin,
+        Entries, EntryInputs, EntrySupport, Hooks, OpenedSource, PairCheck, Plugin, ShippedResults,
     };
 }

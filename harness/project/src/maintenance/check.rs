@@ -17,7 +17,6 @@ use crate::records::privacy::partial;
 use crate::results::verify::altered::{altered_files, remedy};
 use crate::results::verify::repetition;
 use crate::staleness::change::{Change, Unknown};
-use crate::staleness::recorded;
 use crate::staleness::{Stamp, leaks, memo, messages, report_changes, version_leaks};
 use crate::workspace::layout::COMMITTED;
 use crate::workspace::{LoadedPaper, Project};
@@ -189,8 +188,8 @@ impl Checked {
             self.warn(leaks::warning(project, paper, size));
             self.problems.extend(report_problems(project, paper, size)?);
             self.problems.extend(altered_problem(project, slug, size)?);
-            self.problems
-                .extend(recorded::problem(project, paper, size));
+            let shipped = project.shipped_results(&paper.manifest);
+            self.problems.extend(shipped.problem(project, paper, size));
         }
 
         for (changes, sizes) in &doubts {

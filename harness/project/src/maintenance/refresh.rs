@@ -19,7 +19,6 @@ use crate::records::verdicts::{Verdicts, verdicts};
 use crate::request::RunRequest;
 use crate::results::verify::{Verification, verify_experiment};
 use crate::staleness::change::{Change, is_stale};
-use crate::staleness::recorded;
 use crate::staleness::recording::record_smoke_results;
 use crate::staleness::smoke::listed;
 use crate::staleness::{Stamp, current, leaks, memo, report_changes, version_leaks};
@@ -176,10 +175,11 @@ impl<'a> RefreshPlan<'a> {
             runs.push((format!("{slug}: `{names}` at size full"), plan.estimate));
         }
 
+        let shipped = project.shipped_results(&self.paper.manifest);
         for size in COMMITTED {
             let word = size.word();
             let is_whole = size == Size::Paper && matches!(self.rerun, Rerun::Whole);
-            if is_whole || recorded::problem(project, self.paper, size).is_some() {
+            if is_whole || shipped.problem(project, self.paper, size).is_some() {
                 let plan = project.plan(&RunRequest::new(slug, size))?;
                 self.require_data(project, size, plan.missing_data)?;
                 runs.push((
@@ -243,8 +243,9 @@ impl<'a> RefreshPlan<'a> {
             renew_smoke_digests(project, self.paper)?;
         }
 
+        let shipped = project.shipped_results(&self.paper.manifest);
         for size in COMMITTED {
-            if recorded::problem(project, self.paper, size).is_some() {
+            if shipped.problem(project, self.paper, size).is_some() {
                 project.run(&RunRequest::new(slug, size))?;
             }
             stability::refresh(project, self.paper, size)?;

@@ -24,7 +24,6 @@ use crate::records::evidence::confirmation;
 use crate::records::{manifest_copy, timings};
 use crate::request::RunKind;
 use crate::selection::{Selected, Selection};
-use crate::staleness::recorded;
 use crate::staleness::recording::record_smoke_results;
 use crate::staleness::smoke::SmokeDigests;
 use crate::variant;
@@ -319,7 +318,8 @@ fn record_full_size(
         ));
     }
 
-    recorded::stamp(project, slug, Size::Paper)?;
+    let shipped = project.shipped_results(&paper.manifest);
+    shipped.stamp(project, slug, Size::Paper)?;
     provenance.write(folder)?;
 
     let mut digests = SmokeDigests::compute(project, &paper)?;

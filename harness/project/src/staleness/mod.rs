@@ -26,7 +26,6 @@ pub(crate) mod local;
 pub(crate) mod memo;
 pub(crate) mod messages;
 pub(crate) mod record;
-pub(crate) mod recorded;
 pub(crate) mod recording;
 pub(crate) mod smoke;
 #[cfg(test)]
@@ -126,6 +125,12 @@ impl Project {
         self.memos
             .with(|FullSizeChanges(known)| known.insert(slug.to_owned(), changes.clone()));
         Some(changes)
+    }
+
+    /// Returns whether the cells of a paper's full-size report still give the reported results.
+    pub fn has_same_results(&self, slug: &str) -> bool {
+        self.full_size_changes(slug)
+            .is_some_and(|changes| !changes.iter().any(Change::affects_cells))
     }
 
     /// Returns whether a paper has a full-size report that `check` calls stale or cannot read.

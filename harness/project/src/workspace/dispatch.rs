@@ -4,9 +4,10 @@ use std::any::Any;
 
 use anyhow::Result;
 use harness_core::manifest::{self, Manifest, plugin_table};
+use harness_scheduler::{Engine, Plan};
 
 use super::Project;
-use super::plugin::{Entries, EntrySupport, Hooks, Plugin, find};
+use super::plugin::{Entries, EntrySupport, Hooks, NothingShipped, Plugin, ShippedResults, find};
 use crate::error::{UsageError, usage_error};
 
 impl Project {
@@ -25,7 +26,21 @@ impl Project {
         find(self.plugins(), key)
     }
 
-    /// Returns the hooks of a paper's plug-in.
+    /// Returns the results that ship with a paper.
+    pub(crate) fn shipped_results(&self, manifest: &Manifest) -> &'static dyn ShippedResults {
+        self.plugin(manifest)
+            .map_or(&NothingShipped, |plugin| plugin.shipped_results())
+    }
+
+    /// Completes a plan with the valid [`ShippedResults`] of other sources. The engine has those of the current ones.
+    pub fn supply_recorded(&self, engine: &Engine, plan: &mut Plan<'_>) {
+        for plugin in self.plugins() {
+            plugin.shipped_results().supply(self, engine, plan);
+        }
+    }
+
+    /// Returns the hooks of a paper's plug-in. Unlike [`Self::plugin`], this asks the manifest's file, so the hooks also
+    /// apply to a selection without the plug-in's own experiment.
     pub(crate) fn hooks(&self, slug: &str) -> Option<&'static dyn Hooks> {
         let paper = self.papers().iter().find(|paper| paper.slug == slug)?;
         find(self.plugins(), plugin_table(paper.manifest)?)?.hooks()

@@ -2,9 +2,8 @@
 
 use std::path::PathBuf;
 
-use harness_scheduler::{BuildFacts, Engine, Recorded, StoreError};
+use harness_scheduler::{BuildFacts, Engine, StoreError};
 
-use super::layout::{COMMITTED, recorded_file};
 use super::processor::processor;
 use super::{Project, provenance, versions};
 
@@ -33,26 +32,13 @@ unknown.slug
             return Ok(Engine::open(store, datasets, BuildFacts::UNSTATED)?.with_programs(programs));
         }
 
+        let plugins = self.plugins().iter();
+        let shipped = plugins.flat_map(|plugin| plugin.shipped_results().current(self));
         Ok(Engine::open(store, datasets, facts)?
-            .with_recorded(self.current_recordings())
+            .with_recorded(shipped.collect())
             .on_processor(processor())
             .with_programs(programs)
             .signed(self.origin()))
-    }
-
-    /// Returns the recorded results that hold for this program's sources.
-    fn current_recordings(&self) -> Vec<Recorded> {
-        let mut recordings = Vec::new();
-        for paper in self.papers() {
-            for size in COMMITTED {
-                if let Some(recorded) = Recorded::read(&recorded_file(&self.root, paper.slug, size))
-                    && recorded.sources == self.source_digest(paper.slug)
-                {
-                    recordings.push(recorded);
-                }
-            }
-        }
-        recordings
     }
 
     /// Describes the program that produces results. Its revision is a digest of the sources that it

@@ -17,12 +17,6 @@ pub(crate) const VARIANTS: &str = "variants";
 /// The folder of a store that holds the plans and logs of cluster jobs.
 pub const SHARDS: &str = "shards";
 
-/// Returns the file of the results that ship with a race.
-pub(crate) fn recorded_file(root: &Path, slug: &str, size: Size) -> PathBuf {
-    let folder = root.join("reports/recorded").join(size.name());
-    folder.join(format!("{slug}.bin"))
-}
-
 /// Returns the cluster plans in a store that have not finished.
 pub fn pending_plans(store: &Path) -> impl Iterator<Item = PathBuf> {
     let entries = fs::read_dir(store.join(SHARDS)).into_iter().flatten();

@@ -10,7 +10,9 @@ use harness_core::manifest::{self, Manifest, Worker};
 use harness_core::{Cell, Paper, RunTable, Size};
 use harness_report::{Differences, Pair, ReportError, ReportKind};
 use harness_scheduler::source::Source;
-use harness_scheduler::{EngineError, Execution, PaperFacts, Plan, Progress, Work};
+use harness_scheduler::{
+    Engine, EngineError, Execution, PaperFacts, Plan, Progress, Recorded, Work,
+};
 
 use super::observer::Batch;
 use super::{LoadedPaper, Project};
@@ -44,6 +46,12 @@ pub trait Plugin: Debug + Sync {
     /// Returns how it runs the [`Entries`] of a request, if it accepts any.
     fn entry_support(&self) -> Option<&'static dyn EntrySupport> {
         None
+    }
+
+    /// Returns the results that ship with its papers. Only [`ShippedResults::current`] and [`ShippedResults::supply`] are
+    /// called for the whole project.
+    fn shipped_results(&self) -> &'static dyn ShippedResults {
+        &NothingShipped
     }
 
     /// Writes further files beside the Parquet tables of a run, into a folder that exists.
@@ -109,6 +117,52 @@ pub trait Hooks: Sync {
     /// Adjusts a paper's runs once all of them are known.
     fn finish(&self, runs: &mut RunTable);
 }
+
+/// Results that are committed beside a report, so that no user has to compute them. Every default does nothing.
+pub trait ShippedResults: Sync {
+    /// Returns those of all papers that come from the current sources.
+    fn current(&self, _: &Project) -> Vec<Recorded> {
+        Vec::new()
+    }
+
+    /// Completes a plan with those that come from other sources, but are still valid.
+    fn supply(&self, _: &Project, _: &Engine, _: &mut Plan<'_>) {}
+
+    /// Makes the engine of a paper's own run forget them if they only seem to be valid.
+    fn before_run(&self, _: &Project, _: &mut Engine, _slug: &str, _: Size) -> Result<()> {
+        Ok(())
+    }
+
+    /// Writes them after a paper's own run.
+    fn after_run(&self, _: &Project, _: &Engine, _slug: &str, _: Size) -> Result<()> {
+        Ok(())
+    }
+
+    /// Returns whether a paper has any at this size, whatever sources they hold for.
+    fn exist(&self, _: &Project, _slug: &str, _: Size) -> bool {
+        false
+    }
+
+    /// Replaces the estimated seconds of a paper's cells by the times that were recorded with them.
+    fn estimate(&self, _: &Project, _slug: &str, _: Size, _costs: &mut [(Cell, f64)]) {}
+
+    /// Labels them with the current sources, after a run or a verification at size `compared`.
+    ///
+    /// At full size, call it before the provenance changes: valid results of both sizes move to the new sources with it.
+    fn stamp(&self, _: &Project, _slug: &str, _compared: Size) -> Result<()> {
+        Ok(())
+    }
+
+    /// Returns why they would not spare a paper's users the run.
+    fn problem(&self, _: &Project, _: &LoadedPaper, _: Size) -> Option<String> {
+        None
+    }
+}
+
+/// The [`ShippedResults`] of a paper.
+pub(super) struct NothingShipped;
+
+impl ShippedResults for NothingShipped {}
 
 /// A user's programs that a request adds to a paper. Only the paper's plug-in reads the two texts.
 #[derive(Clone, Debug)]

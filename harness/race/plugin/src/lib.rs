@@ -12,6 +12,7 @@ mod prepare;
 mod probe;
 mod regressions;
 mod restart;
+mod shipped;
 mod step_times;
 
 use std::path::Path;
@@ -20,7 +21,7 @@ use anyhow::Result;
 use harness_commands::plugin::{
     CommandPlugin, EntryArguments, PluginCommand, Session, Status, SummaryParts,
 };
-use harness_project::plugin::{EntrySupport, Hooks, PairCheck, Plugin};
+use harness_project::plugin::{EntrySupport, Hooks, PairCheck, Plugin, ShippedResults};
 use harness_project::{PaperRun, ParsedRequest, Project, RunRequest};
 pub use harness_race::{Comparison, CurvePoint, Leaderboard, Standing, curves};
 use harness_race::{RaceReport, score_differences};
@@ -51,6 +52,10 @@ impl Plugin for Races {
 
     fn entry_support(&self) -> Option<&'static dyn EntrySupport> {
         Some(&UserEntries)
+    }
+
+    fn shipped_results(&self) -> &'static dyn ShippedResults {
+        &shipped::Recordings
     }
 
     fn check_pair(&self, pair: &Pair<'_>) -> Option<PairCheck> {

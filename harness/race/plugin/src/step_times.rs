@@ -6,7 +6,6 @@ use std::time::Duration;
 use anyhow::Result;
 use harness_core::seeds::ROOT_SEED;
 use harness_core::{Cell, Run};
-use harness_project::plugin::read_recorded;
 use harness_project::{PaperRun, ParsedRequest, Project, own_data};
 use harness_race::entries::cost::{number, text};
 use harness_race::{StepTime, StepTimes};
@@ -16,6 +15,7 @@ use kit_race::names::{DIVERGED, FURTHER_RUNS, INITIAL_LOSS, Scalar, TUNED_ONCE};
 use kit_race::workload::{RunResult, result_key};
 
 use crate::journal::RunCache;
+use crate::shipped;
 
 /// Returns the scored run of a leaderboard's cell on a user's PyTorch model.
 fn run_result(project: &Project, cell: &Cell) -> Option<RunResult> {
@@ -70,7 +70,7 @@ pub fn step_times(
         .hits()
         .filter_map(|job| Some((&job.cell, job.estimate?)))
         .collect();
-    let shipped = read_recorded(project, race.paper.slug, race.size)
+    let shipped = shipped::read(project, race.paper.slug, race.size)
         .map(|recorded| recorded.durations())
         .unwrap_or_default();
 

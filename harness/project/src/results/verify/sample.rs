@@ -1,15 +1,13 @@
 //! Chooses a sample of cells that fits a time budget.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::time::Duration;
 
 use anyhow::Result;
 use harness_core::{Cell, Size, grid};
 use harness_report::{PROVENANCE_FILE, Provenance};
-use harness_scheduler::{Identity, Recorded, Work};
+use harness_scheduler::Work;
 
 use crate::records::committed::committed_folder;
-use crate::staleness::recorded;
 use crate::workspace::{LoadedPaper, Project};
 
 /// The assumed time of an experiment without a recorded one.
@@ -67,20 +65,12 @@ impl CellSample<'_> {
     }
 }
 
-/// Returns a paper's cells with their seconds: the time that a race records, or else the experiment's mean time.
+/// Returns a paper's cells with their seconds: the time that ships with a result, or else the experiment's mean time.
 fn cell_costs(project: &Project, paper: &LoadedPaper, size: Size) -> Result<Vec<(Cell, f64)>> {
     let folder = committed_folder(project, size, paper.slug());
     let mut experiment_seconds = BTreeMap::new();
     if folder.join(PROVENANCE_FILE).exists() {
         experiment_seconds = Provenance::read(&folder)?.experiment_seconds;
-    }
-
-    // Replicates may share their tuning, so each costs as much as the slowest of them.
-    let recorded = recorded::read(project, paper.slug(), size);
-    let mut slowest = BTreeMap::<_, Duration>::new();
-    for (cell, duration) in recorded.iter().flat_map(Recorded::durations) {
-        let slowest = slowest.entry((cell.experiment, cell.axes)).or_default();
-        *slowest = duration.max(*slowest);
     }
 
     let mut costs = Vec::new();
@@ -89,15 +79,9 @@ fn cell_costs(project: &Project, paper: &LoadedPaper, size: Size) -> Result<Vec<
             .get(cells[0].experiment.as_str())
             .unwrap_or(&DEFAULT_EXPERIMENT_SECONDS);
         let mean = (total / cells.len() as f64).max(MIN_CELL_SECONDS);
-        for cell in cells {
-            let Identity {
-                experiment, axes, ..
-            } = cell.into();
-            let seconds = slowest
-                .get(&(experiment, axes))
-                .map_or(mean, Duration::as_secs_f64);
-            costs.push((cell.clone(), seconds));
-        }
+        costs.extend(cells.iter().map(|cell| (cell.clone(), mean)));
     }
+    let shipped = project.shipped_results(&paper.manifest);
+    shipped.estimate(project, paper.slug(), size, &mut costs);
     Ok(costs)
 }

@@ -7,7 +7,6 @@ use harness_core::{Run, Size};
 use harness_report::{PROVENANCE_FILE, Provenance, Report, Verified};
 
 use crate::records::committed::committed_folder;
-use crate::staleness::recorded;
 use crate::staleness::recording::{record_smoke_results, stamp_files};
 use crate::staleness::smoke::{SmokeDigests, has_result, listed};
 use crate::workspace::{LoadedPaper, Project};
@@ -22,7 +21,8 @@ pub(super) fn stamp(
     let slug = paper.slug();
     let folder = committed_folder(project, size, slug);
     let has_provenance = folder.join(PROVENANCE_FILE).exists();
-    if !has_provenance && recorded::read(project, slug, size).is_none() {
+    let shipped = project.shipped_results(&paper.manifest);
+    if !has_provenance && !shipped.exist(project, slug, size) {
         return Ok(Some("a report of this size has no provenance".into()));
     }
 
@@ -40,9 +40,9 @@ pub(super) fn stamp(
         return Ok(Some("no cell was compared".into()));
     }
 
-    // At size quick, only a race's recorded results have a stamp.
+    // At size quick, only shipped results have a stamp.
     if !has_provenance {
-        recorded::stamp(project, slug, size)?;
+        shipped.stamp(project, slug, size)?;
         return Ok(None);
     }
 
@@ -56,7 +56,7 @@ pub(super) fn stamp(
         )));
     }
 
-    recorded::stamp(project, slug, size)?;
+    shipped.stamp(project, slug, size)?;
     record_smoke_results(project, slug, &fresh)?;
     stamp_files(project, paper, &folder)?;
 

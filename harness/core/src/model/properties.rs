@@ -21,7 +21,6 @@ pub enum Origin<'a> {
 
 /// What a plug-in's table declares about its manifest. The default describes a paper.
 #[derive(Clone, Copy, Debug, Default)]
-#[expect(clippy::struct_excessive_bools, reason = "independent properties")]
 pub struct Properties<'a> {
     /// Where the runs come from.
     pub origin: Origin<'a>,
@@ -51,8 +50,6 @@ pub struct Properties<'a> {
     pub has_own_summary: bool,
     /// The experiment whose ranking replaces the verdict and its evidence.
     pub leaderboard: Option<&'a str>,
-    /// Whether the results of its own cells ship with the program.
-    pub has_recorded_results: bool,
 }
 
 impl Manifest {

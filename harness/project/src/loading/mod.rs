@@ -7,7 +7,7 @@ use std::sync::{Arc, PoisonError};
 
 use anyhow::Result;
 use harness_core::Paper;
-use harness_core::manifest::{self, ExperimentSpec, Manifest, Options};
+use harness_core::manifest::{self, Manifest, Options};
 use harness_scheduler::{Datasets, par_map};
 
 use crate::error::{UsageError, unknown, usage_error};
@@ -109,15 +109,14 @@ impl Project {
         Ok(loaded)
     }
 
-    /// Adds what the pages show from outside the manifest: the example, and a leaderboard's optional datasets.
+    /// Adds what the pages show from outside the manifest: the example, and whatever its plug-in adds.
     fn attach_other_files(&self, manifest: &mut Manifest) {
         let example = self
             .manifest_file(&manifest.paper.slug)
             .with_file_name("EXAMPLE.md");
         manifest.paper.example = fs::read_to_string(example).unwrap_or_default();
-        let properties = manifest.properties();
-        if properties.leaderboard.is_some() && !properties.has_recorded_results {
-            manifest.optional_datasets = self.optional_datasets(&manifest.experiments);
+        if let Some(plugin) = self.plugin(manifest) {
+            plugin.complete(self, manifest);
         }
     }
 
@@ -129,14 +128,6 @@ impl Project {
             evidence::compare_with_report(self, &own.manifest, Arc::make_mut(&mut own.evidence));
             self.remember(loaded);
         }
-    }
-
-    fn optional_datasets(&self, experiments: &[ExperimentSpec]) -> Vec<String> {
-        let library = Datasets::new(self.datasets());
-        let is_read = |name: &String| experiments.iter().any(|spec| spec.datasets.contains(name));
-        let mut names = library.names();
-        names.retain(|name| is_read(name) && library.meta(name).is_ok_and(|meta| meta.optional));
-        names
     }
 
     fn known(&self, slug: &str) -> Option<Loaded> {

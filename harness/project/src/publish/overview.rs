@@ -129,24 +129,13 @@ fn claims_table(project: &Project, list: &PaperList<'_>, check: bool) -> Result<
     Ok(Some(path))
 }
 
-/// Returns the largest report of each race, whether speed was recorded, and the project's own limits.
+/// Returns the plug-ins' links, whether speed was recorded, and the project's own limits.
 fn other_reports(project: &Project, papers: &[LoadedPaper]) -> Result<OtherReports> {
     let reports = project.root.join("reports");
-    let races = papers
-        .iter()
-        .filter(|paper| paper.manifest.has_leaderboard());
-    let races = races.filter_map(|paper| {
-        let slug = paper.slug();
-        let mut pages = [Size::Paper, Size::Quick]
-            .map(|size| format!("{size}/{slug}/README.md"))
-            .into_iter();
-        Some((
-            slug.to_owned(),
-            pages.find(|page| reports.join(page).is_file())?,
-        ))
-    });
+    let plugins = project.plugins().iter();
+    let links = plugins.filter_map(|plugin| plugin.index_links(project, papers));
     Ok(OtherReports {
-        races: races.collect(),
+        links: links.collect(),
         has_performance: reports.join("performance/README.md").is_file(),
         limits: read_page(&project.root.join("papers/LIMITS.md"))?,
     })
@@ -206,7 +195,7 @@ pub(crate) fn documents(project: &Project) -> Result<()> {
     Ok(())
 }
 
-/// Leaves out the races, which have a leaderboard and no verdict.
+/// Leaves out the manifests that have a leaderboard instead of a verdict.
 pub(crate) fn listed(papers: &[LoadedPaper]) -> impl Iterator<Item = &LoadedPaper> {
     papers
         .iter()

@@ -27,6 +27,14 @@ pub trait Plugin: Debug + Sync {
     /// Returns the parts of a report that it replaces.
     fn report(&self) -> &'static dyn ReportKind;
 
+    /// Adds what the pages show from outside a manifest that has just been read.
+    fn complete(&self, _: &Project, _: &mut Manifest) {}
+
+    /// Returns a Markdown phrase for `reports/README.md` that links to the reports of those papers that are its own.
+    fn index_links(&self, _: &Project, _: &[LoadedPaper]) -> Option<String> {
+        None
+    }
+
     /// Opens the source of results that replaces a worker's processes. `is_output` identifies the harness's own files.
     fn open_source(
         &self,

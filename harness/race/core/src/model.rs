@@ -55,7 +55,6 @@ impl PluginTable for Race {
     fn properties(&self) -> Properties<'_> {
         Properties {
             leaderboard: Some(Self::LEADERBOARD),
-            has_recorded_results: self.is_recorded,
             ..Properties::default()
         }
     }

@@ -8,6 +8,7 @@ mod confirmation;
 mod entries;
 mod fit;
 mod journal;
+mod pages;
 mod prepare;
 mod probe;
 mod regressions;
@@ -21,8 +22,9 @@ use anyhow::Result;
 use harness_commands::plugin::{
     CommandPlugin, EntryArguments, PluginCommand, Session, Status, SummaryParts,
 };
+use harness_core::manifest::Manifest;
 use harness_project::plugin::{EntrySupport, Hooks, PairCheck, Plugin, ShippedResults};
-use harness_project::{PaperRun, ParsedRequest, Project, RunRequest};
+use harness_project::{LoadedPaper, PaperRun, ParsedRequest, Project, RunRequest};
 pub use harness_race::{Comparison, CurvePoint, Leaderboard, Standing, curves};
 use harness_race::{RaceReport, score_differences};
 use harness_race_core::RacePlugin;
@@ -44,6 +46,14 @@ impl Plugin for Races {
 
     fn report(&self) -> &'static dyn ReportKind {
         &RaceReport
+    }
+
+    fn complete(&self, project: &Project, manifest: &mut Manifest) {
+        pages::add_optional_datasets(project, manifest);
+    }
+
+    fn index_links(&self, project: &Project, papers: &[LoadedPaper]) -> Option<String> {
+        pages::index_links(project, papers)
     }
 
     fn hooks(&self) -> Option<&'static dyn Hooks> {

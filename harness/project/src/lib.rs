@@ -93,11 +93,13 @@ pub use workspace::{LoadedPaper, Project, experiment, layout, outline};
 /// The interface of a plug-in, and the steps of a project that only plug-ins need.
 pub mod plugin {
     pub use crate::records::committed::committed_folder;
-    pub use crate::records::inputs::with_digest;
+    pub use crate::records::inputs::{is_variable, with_digest};
+    pub use crate::records::privacy::output::replace_failures;
     pub use crate::staleness::is_report_stale;
     pub use crate::staleness::smoke::has_result;
     pub use crate::variant::tables_folder;
     pub use crate::workspace::plugin::{
-        Entries, EntryInputs, EntrySupport, Hooks, OpenedSource, PairCheck, Plugin, ShippedResults,
+        Entries, EntryInputs, EntrySupport, ExternalRuns, Hooks, OpenedSource, PairCheck, Plugin,
+        ShippedResults,
     };
 }

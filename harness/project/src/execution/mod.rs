@@ -39,7 +39,7 @@ pub fn execute(
 }
 
 /// Reads the results of one paper's plan, whose cells are all cached or saved.
-pub(crate) fn read(project: &Project, engine: &Engine, plan: &Plan<'_>) -> Result<RunTable> {
+pub fn read(project: &Project, engine: &Engine, plan: &Plan<'_>) -> Result<RunTable> {
     let executed = execute(project, engine, plan, threads(None), Purpose::Read, &[])?;
     Ok(executed
         .execution

@@ -35,6 +35,11 @@ pub(crate) struct Inputs {
     pub(crate) manifest: String,
 }
 
+/// Returns whether the name of a tracked input is that of an environment variable.
+pub fn is_variable(name: &str) -> bool {
+    name.starts_with('$')
+}
+
 impl Inputs {
     /// Writes the inputs of the report in `folder` into `directory`.
     pub(crate) fn write(&self, directory: &Path, folder: &Path) -> Result<()> {

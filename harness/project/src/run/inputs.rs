@@ -18,7 +18,6 @@ use crate::selection::Selected;
 use crate::staleness::recording::record_run;
 use crate::variant;
 use crate::workspace::layout::COMMITTED;
-use crate::workspace::traced::tracked_inputs;
 use crate::workspace::{Project, edits, typed_paths};
 
 /// Returns a paper's work, with only the cells that have inputs of their own.
@@ -99,13 +98,14 @@ fn collect(project: &Project, request: &ParsedRequest, work: &Work<'_>) -> Resul
     };
     let typed = request.changes().iter().filter(is_typed);
     let words: Vec<String> = typed.flat_map(VariantChange::words).collect();
+    let external = project.external_runs(work.manifest);
     let generated = request.generated.as_ref();
     let mut inputs = Inputs {
         options: options(&words),
         code: project.source_digest(slug),
         toolchain: project.toolchain(slug),
         files: named_files(project, request)?,
-        tracked: tracked_inputs(project, work),
+        tracked: external.map_or_else(BTreeMap::new, |it| it.fingerprints(project, work)),
         edits: BTreeMap::new(),
         manifest: generated
             .map_or(work.paper.manifest, |manifest| &manifest.text)

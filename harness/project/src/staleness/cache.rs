@@ -26,7 +26,8 @@ pub struct Cached<'a> {
 }
 
 impl<'a> Cached<'a> {
-    pub(crate) fn look_up(project: &Project, engine: &Engine, work: &Work<'a>) -> Result<Self> {
+    /// Looks up the cells of `work`, and reads nothing into the cache.
+    pub fn look_up(project: &Project, engine: &Engine, work: &Work<'a>) -> Result<Self> {
         let mut plan = engine.plan([work.clone()])?;
         project.supply_recorded(engine, &mut plan);
 
@@ -115,11 +116,8 @@ pub fn with_saved_runs<'a>(
         return Ok(cached);
     }
 
-    engine.set_outdated_aside([work.clone()])?;
-    // That can change the cache keys. A former hit whose log is gone would then start the script.
-    let plan = Cached::look_up(project, engine, work)?.plan;
-    if plan.misses().all(Job::is_reused) {
-        read(project, engine, &plan)?;
+    if let Some(external) = project.external_runs(work.manifest) {
+        external.read_saved(project, engine, work)?;
     }
     Cached::look_up(project, engine, work)
 }

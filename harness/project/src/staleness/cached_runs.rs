@@ -9,7 +9,6 @@ use harness_core::claims::Finding;
 use harness_core::stored_names;
 use harness_core::{Cell, Run, RunTable, Size};
 use harness_report::{CellRow, Context, Provenance, Report, code, read_runs};
-use harness_scheduler::source::is_code;
 use harness_scheduler::{Component, Engine, Plan, Reason, Work};
 
 use super::change::Unknown::{AbsentFile, Folder, PrivateFiles};
@@ -22,16 +21,13 @@ use crate::execution::read;
 use crate::records::committed::{committed_folder, reported_work};
 use crate::records::file_state::FileDigests;
 use crate::records::files::ProgramFiles;
-use crate::records::inputs::{Inputs, tables_folder};
+use crate::records::inputs::{Inputs, is_variable, tables_folder};
 use crate::records::privacy::redaction::remove_texts;
 use crate::records::same_results::{
     keep_shared_measurements, keep_shared_summaries, keep_shared_x_bands,
 };
 use crate::staleness::cache::with_saved_runs;
 use crate::staleness::smoke::has_result;
-use crate::workspace::traced::{
-    changed_packages, has_only_other_variables, is_variable, short_fingerprint, tracked_inputs,
-};
 use crate::workspace::{LoadedPaper, Project};
 
 /// Adds what the runs show to the `changes` of a paper's own report, and removes the doubts that they settle.
@@ -101,7 +97,7 @@ impl OwnReport<'_> {
             return true;
         };
         let Some(local) = LocalRecord::read(project, &self.folder()) else {
-            return inputs.is_some_and(|it| has_same_code(project, paper.slug(), it, digests));
+            return inputs.is_some_and(|it| has_same_code(project, paper, it, digests));
         };
         if !local.has_produced(digests, &files) {
             return false;
@@ -193,18 +189,18 @@ impl OwnReport<'_> {
 }
 
 /// Returns whether a run had the recorded code. This serves the caches of version 0.8, which have no [`LocalRecord`].
-fn has_same_code(project: &Project, slug: &str, inputs: &Inputs, recorded: &FileDigests) -> bool {
+fn has_same_code(
+    project: &Project,
+    paper: &LoadedPaper,
+    inputs: &Inputs,
+    recorded: &FileDigests,
+) -> bool {
+    let slug = paper.slug();
     // Under other versions, the digest of the sources differs in any case.
     let has_same_sources =
         inputs.code == project.source_digest(slug) || inputs.toolchain != project.toolchain(slug);
-    let mut code = recorded.iter().filter(|(name, _)| is_code(name.as_ref()));
-    has_same_sources
-        && code.all(|(name, digest)| {
-            inputs
-                .tracked
-                .get(name)
-                .is_none_or(|tracked| *tracked == short_fingerprint(digest))
-        })
+    let external = project.external_runs(&paper.manifest);
+    has_same_sources && external.is_none_or(|it| it.has_same_code(&inputs.tracked, recorded))
 }
 
 /// Returns whether a run started its program, and read the output, as the manifest does now.
@@ -241,16 +237,19 @@ pub(super) fn of_cells(
     work.cells.retain(|cell| has_result(&rows[cell].outcome));
 
     let cached = with_saved_runs(project, &mut engine, &work)?;
+    let external = project.external_runs(work.manifest);
     if let Some(cause) = cached.cause() {
-        let is_external = work.manifest.has_external_runs();
-        return Ok(match has_only_other_variables(project, &work) {
-            Some(true) => Some(vec![Change::Environment(cause)]),
-            // No input of a run has changed. The cache only lacks something, such as the repetition of the first run.
-            None if is_external => None,
-            _ => Some(vec![Change::CachedRuns(cause)]),
-        });
+        return Ok(
+            match external.map(|it| it.has_only_other_variables(project, &work)) {
+                Some(Some(true)) => Some(vec![Change::Environment(cause)]),
+                // No input of a run has changed. The cache only lacks something, such as the repetition of the first run.
+                Some(None) => None,
+                _ => Some(vec![Change::CachedRuns(cause)]),
+            },
+        );
     }
-    let mut packages = changed_packages(project, &work);
+    let mut packages =
+        external.map_or_else(BTreeSet::new, |it| it.changed_packages(project, &work));
     if let Some(worker) = project.papers.program(work.paper.slug) {
         packages.extend(worker.changed_packages(&project.store()));
     }
@@ -269,7 +268,7 @@ pub(super) fn of_cells(
     };
 
     // A later run with other inputs has replaced the cached results.
-    let tracked = tracked_inputs(project, &work);
+    let tracked = external.map_or_else(BTreeMap::new, |it| it.fingerprints(project, &work));
     let mut changes: Vec<Change> = differing_values(&inputs.tracked, &tracked)
         .map(changed_input)
         .collect();

@@ -11,7 +11,7 @@ use super::record::RecordFile;
 use super::recording::rewrite_report;
 use crate::records::committed::committed_folder;
 use crate::records::files::ProgramFiles;
-use crate::records::privacy::output::remove_output;
+use crate::records::privacy::output::remove_worker_output;
 use crate::records::privacy::redaction::redact;
 use crate::workspace::{LoadedPaper, Project};
 
@@ -22,7 +22,7 @@ pub(crate) fn warning(project: &Project, paper: &LoadedPaper, size: Size) -> Opt
     let files = ProgramFiles::new(project, paper, &folder)?;
 
     let mut report = Report::read(&folder).ok()?;
-    if remove_output(&mut report, paper.manifest.runs_script()) {
+    if remove_output(project, paper, &mut report) {
         return Some(format!(
             "reports/{size}/{slug} quotes the output of failed runs, which may hold secrets; `{}` removes it, but not \
              from Git's history",
@@ -79,7 +79,7 @@ pub(crate) fn remove(project: &Project, paper: &LoadedPaper, size: Size) -> Resu
         is_changed = true;
     }
 
-    let had_output = remove_output(&mut report, paper.manifest.runs_script());
+    let had_output = remove_output(project, paper, &mut report);
     if had_output {
         rewrite_report(project, &report, &folder)?;
         project.warn(&format!(
@@ -99,4 +99,12 @@ pub(crate) fn remove(project: &Project, paper: &LoadedPaper, size: Size) -> Resu
         ));
     }
     Ok(is_changed || had_output)
+}
+
+/// Removes the output of a paper's program from its report. Returns whether there was any.
+fn remove_output(project: &Project, paper: &LoadedPaper, report: &mut Report) -> bool {
+    match project.external_runs(&paper.manifest) {
+        Some(external) => external.remove_output(report),
+        None => remove_worker_output(report),
+    }
 }

@@ -18,7 +18,6 @@ use crate::records::files::ProgramFiles;
 use crate::records::manifest_copy;
 use crate::records::privacy::is_committable;
 use crate::staleness::smoke::SmokeDigests;
-use crate::workspace::traced::{is_variable, traced_inputs};
 use crate::workspace::{LoadedPaper, Project};
 
 /// Writes `inputs.json` for the report that was just measured on the runs of `work`.
@@ -67,10 +66,9 @@ fn record_files(
     let Some(files) = ProgramFiles::new(project, paper, folder) else {
         return;
     };
-    let names = if paper.manifest.runs_script() {
-        read_by_script(project, work, &files)
-    } else {
-        read_by_worker(project, slug, folder, &files, record)
+    let names = match project.external_runs(&paper.manifest) {
+        Some(external) => external.files(project, work, &|name| files.exists(name)),
+        None => read_by_worker(project, slug, folder, &files, record),
     };
     let Some(names) = names else {
         if let Some(recorded) = &mut record.files {
@@ -97,25 +95,6 @@ fn record_files(
     record.files = Some(snapshot.public.clone());
     record.omits_inputs = snapshot.omits_inputs;
     LocalRecord::new(snapshot.public, snapshot.private).write(project, folder);
-}
-
-/// Returns the files and folders that a script's cached runs have read; `None` if their logs are gone.
-fn read_by_script(
-    project: &Project,
-    work: &Work<'_>,
-    files: &ProgramFiles<'_>,
-) -> Option<BTreeSet<String>> {
-    let traced = traced_inputs(project, work);
-    if traced.is_empty() {
-        return None;
-    }
-
-    // `FOLDER/` was listed, and `FOLDER/**` is a path in `shared`.
-    let names = traced
-        .keys()
-        .filter(|name| !is_variable(name) || files.exists(name))
-        .map(|name| name.trim_end_matches("**").trim_end_matches('/'));
-    Some(names.map(str::to_owned).collect())
 }
 
 /// Returns the files that a worker has read for the report in `folder`.

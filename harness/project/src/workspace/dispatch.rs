@@ -4,10 +4,13 @@ use std::any::Any;
 
 use anyhow::Result;
 use harness_core::manifest::{self, Manifest, plugin_table};
+use harness_scheduler::source::Source;
 use harness_scheduler::{Engine, Plan};
 
 use super::Project;
-use super::plugin::{Entries, EntrySupport, Hooks, NothingShipped, Plugin, ShippedResults, find};
+use super::plugin::{
+    Entries, EntrySupport, ExternalRuns, Hooks, NothingShipped, Plugin, ShippedResults, find,
+};
 use crate::error::{UsageError, usage_error};
 
 impl Project {
@@ -24,6 +27,16 @@ impl Project {
     pub fn plugin(&self, manifest: &Manifest) -> Option<&'static dyn Plugin> {
         let key = manifest.table_key().filter(|_| !manifest.is_paper())?;
         find(self.plugins(), key)
+    }
+
+    /// Returns the source with which a plug-in replaces a paper's worker.
+    pub fn source(&self, slug: &str) -> Option<&dyn Source> {
+        self.papers.program(slug)?.source()
+    }
+
+    /// Returns what a paper's plug-in knows about the runs of its source.
+    pub(crate) fn external_runs(&self, manifest: &Manifest) -> Option<&'static dyn ExternalRuns> {
+        self.plugin(manifest)?.external_runs()
     }
 
     /// Returns the results that ship with a paper.

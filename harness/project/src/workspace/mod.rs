@@ -21,7 +21,6 @@ pub(crate) mod provenance;
 pub(crate) mod release;
 pub(crate) mod scratch;
 mod source_files;
-pub(crate) mod traced;
 pub(crate) mod typed_paths;
 mod unpack;
 pub(crate) mod versions;

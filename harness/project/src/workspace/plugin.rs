@@ -1,14 +1,14 @@
 //! The interface through which studies and races join a project.
 
 use std::any::Any;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Debug;
 use std::path::Path;
 
 use anyhow::Result;
 use harness_core::manifest::{self, Manifest, Worker};
 use harness_core::{Cell, Paper, RunTable, Size};
-use harness_report::{Differences, Pair, ReportError, ReportKind};
+use harness_report::{Differences, Pair, Report, ReportError, ReportKind};
 use harness_scheduler::source::Source;
 use harness_scheduler::{
     Engine, EngineError, Execution, PaperFacts, Plan, Progress, Recorded, Work,
@@ -43,6 +43,11 @@ pub trait Plugin: Debug + Sync {
         _worker: &Worker,
         _is_output: &dyn Fn(&Path) -> bool,
     ) -> Option<OpenedSource> {
+        None
+    }
+
+    /// Returns what it knows about the runs of that source.
+    fn external_runs(&self) -> Option<&'static dyn ExternalRuns> {
         None
     }
 
@@ -107,6 +112,40 @@ pub trait Plugin: Debug + Sync {
 
 /// A source with the digests that its cells depend on, or the reason why it cannot be read.
 pub type OpenedSource = Result<(Box<dyn Source>, PaperFacts), String>;
+
+/// The inputs and the saved output of the runs that a plug-in's source provides. No method starts a run.
+pub trait ExternalRuns: Sync {
+    /// Returns the fingerprint of each file and `$VARIABLE` that the valid runs of some cells have read, in a form that a
+    /// report can hold.
+    fn fingerprints(&self, project: &Project, work: &Work<'_>) -> BTreeMap<String, String>;
+
+    /// Returns the files and folders among those inputs; `None` if they are no longer known. `exists` looks for a file.
+    fn files(
+        &self,
+        project: &Project,
+        work: &Work<'_>,
+        exists: &dyn Fn(&str) -> bool,
+    ) -> Option<BTreeSet<String>>;
+
+    /// Returns whether the runs with these fingerprints had the code among the files with these digests.
+    fn has_same_code(
+        &self,
+        fingerprints: &BTreeMap<String, String>,
+        digests: &BTreeMap<String, String>,
+    ) -> bool;
+
+    /// Returns whether the outdated runs differ only in environment variables; `None` if no run is outdated.
+    fn has_only_other_variables(&self, project: &Project, work: &Work<'_>) -> Option<bool>;
+
+    /// Returns the files of installed packages that have changed since the valid runs, formatted for a message.
+    fn changed_packages(&self, project: &Project, work: &Work<'_>) -> BTreeSet<String>;
+
+    /// Reads saved runs into the cache, given that they are the only cells of `work` that it lacks.
+    fn read_saved(&self, project: &Project, engine: &mut Engine, work: &Work<'_>) -> Result<()>;
+
+    /// Removes the output that reports of version 0.13 and earlier quoted. Returns whether there was any.
+    fn remove_output(&self, report: &mut Report) -> bool;
+}
 
 /// The behaviour that a plug-in adds to the execution of cells.
 pub trait Hooks: Sync {

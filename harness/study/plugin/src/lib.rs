@@ -1,7 +1,9 @@
 //! Joins studies (`docs/studies.md`) to a project and to the command line.
 
 mod earlier;
+mod external;
 mod new;
+mod output;
 mod runs;
 mod summary;
 
@@ -11,7 +13,7 @@ use anyhow::{Context as _, Result};
 use harness_commands::plugin::{CommandPlugin, PluginCommand, Session, Status, SummaryParts};
 use harness_core::manifest::Worker;
 use harness_core::{Paper, RunTable, Size};
-use harness_project::plugin::{OpenedSource, Plugin};
+use harness_project::plugin::{ExternalRuns, OpenedSource, Plugin};
 use harness_project::{LoadedPaper, PaperRun, ParsedRequest, Project};
 use harness_report::{ReportError, ReportKind};
 use harness_scheduler::Work;
@@ -44,6 +46,10 @@ impl Plugin for Studies {
         Some(harness_study::open(
             paper.slug, folder, worker, study, is_output,
         ))
+    }
+
+    fn external_runs(&self) -> Option<&'static dyn ExternalRuns> {
+        Some(&external::ScriptRuns)
     }
 
     fn write_tables(

@@ -3,12 +3,14 @@
 use harness_core::claims::Finding;
 use harness_core::manifest::Manifest;
 use harness_core::{RunTable, Size};
+use harness_formats::escape::escape_link_text;
 use harness_formats::trials::TRIALS;
 use harness_report::figure::{WIDE, WIDTH};
 use harness_report::frames::Frames;
 use harness_report::latex::{ClaimsLayout, Document};
 use harness_report::{
-    Chart, Command, Files, PaperReport, Renderer, Report, ReportError, ReportKind, Results,
+    Chart, Command, Files, PaperReport, Renderer, Report, ReportError, ReportKind, ReportNames,
+    Results,
 };
 
 use crate::chart::{CHART, chart};
@@ -30,6 +32,16 @@ impl ReportKind for RaceReport {
 
     fn withhold(&self, manifest: &Manifest, size: Size, report: &Report, findings: &mut [Finding]) {
         edges::withhold(manifest, size, report, findings);
+    }
+
+    fn names(&self, results: &Results<'_>) -> ReportNames {
+        let title = &results.manifest.paper.title;
+        ReportNames {
+            // The title may name the user's problem.
+            heading: escape_link_text(title),
+            dataset: format!("{title}, size {}", results.size.word()),
+            subject_type: "CreativeWork",
+        }
     }
 
     fn front_page(&self, renderer: &mut Renderer<'_>) -> Result<(), ReportError> {

@@ -1,9 +1,10 @@
 //! The parts of a report that depend on what its manifest describes.
 
 use harness_core::claims::Finding;
-use harness_core::manifest::Manifest;
-use harness_core::{RunTable, Size};
+use harness_core::manifest::{ExperimentSpec, Manifest};
+use harness_core::{Axes, RunTable, Size};
 use harness_formats::error::ReportError;
+use harness_formats::escape::escape_markdown;
 
 use crate::export::latex::Document;
 use crate::figure::Plot;
@@ -24,6 +25,27 @@ pub trait ReportKind: Sync {
 
     /// Leaves the findings undecided that its own doubts could change. They are in the order of the manifest's claims.
     fn withhold(&self, _: &Manifest, _: Size, _: &Report, _: &mut [Finding]) {}
+
+    /// Returns the grid points that exports mark as winners, if it tunes an experiment that has no `tune` of its own.
+    fn winners(
+        &self,
+        _: &Manifest,
+        _: Size,
+        _: &ExperimentSpec,
+        _: &RunTable,
+    ) -> Option<Vec<Axes>> {
+        None
+    }
+
+    /// Returns the names under which pages and archives present the results.
+    fn names(&self, results: &Results<'_>) -> ReportNames {
+        let title = &results.manifest.paper.title;
+        ReportNames {
+            heading: escape_markdown(title),
+            dataset: format!("{title}, run again at size {}", results.size.word()),
+            subject_type: "ScholarlyArticle",
+        }
+    }
 
     /// Adjusts the plot of a figure that the manifest declares.
     fn adjust_plot(&self, source: &PlotSource<'_>, plot: &mut Plot) {
@@ -52,6 +74,17 @@ pub trait ReportKind: Sync {
     fn export_notes(&self, _command: &str) -> Files {
         Files::new()
     }
+}
+
+/// The names of a report.
+#[derive(Clone, Debug)]
+pub struct ReportNames {
+    /// The title of its pages, in Markdown.
+    pub heading: String,
+    /// The name of its RO-Crate.
+    pub dataset: String,
+    /// The schema.org type of the work that the RO-Crate is about.
+    pub subject_type: &'static str,
 }
 
 /// The report of a paper.

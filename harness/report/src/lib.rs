@@ -65,7 +65,7 @@ pub use index::{
     Card, IndexEntry, OtherReports, Overview, PaperList, card_result, cards, claims_page, topics,
 };
 pub use json::json_number;
-pub use kind::{PaperReport, ReportKind};
+pub use kind::{PaperReport, ReportKind, ReportNames};
 pub use page::text::list;
 pub use page::{
     Chart, Numbers, Origin, PlotSource, Renderer, StatementRow, Variant, deciding_test,

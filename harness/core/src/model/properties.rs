@@ -110,13 +110,6 @@ impl Manifest {
         self.properties().tunes_in_claims
     }
 
-    /// Returns whether a claim tunes on the runs that it judges.
-    pub fn tunes_one_line(&self) -> bool {
-        self.claims
-            .iter()
-            .any(|claim| !claim.rules.tuned.is_empty())
-    }
-
     /// Returns a grid point's replicates below `count`. An imported table may lack some of them.
     pub fn replicates(&self, point: &Axes, count: u32) -> Vec<u32> {
         let Some(runs) = self.properties().listed_runs else {

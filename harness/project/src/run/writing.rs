@@ -286,10 +286,11 @@ impl ReportWriter<'_> {
     fn write_values(&self) -> Result<(), ReportError> {
         let folder = self.tables_folder();
         let size = self.destination.request.size;
-        write_runs_parquet(&folder, self.runs, &self.selected.manifest, size)?;
+        let (project, manifest) = (self.destination.project, &self.selected.manifest);
+        let kind = project.report_kind(manifest);
+        write_runs_parquet(&folder, self.runs, manifest, kind, size)?;
 
-        let project = self.destination.project;
-        let Some(plugin) = project.plugin(&self.selected.manifest) else {
+        let Some(plugin) = project.plugin(manifest) else {
             return Ok(());
         };
         let work = self.selected.work(self.root_seed);

@@ -5,16 +5,15 @@ mod frames;
 pub mod latex;
 mod ro_crate;
 
-use std::collections::BTreeSet;
 use std::path::Path;
 use std::str::FromStr;
 
-use harness_core::claims::{Verdict, measure, tuned_parts, tuned_settings};
-use harness_core::manifest::{ExperimentSpec, Manifest};
+use harness_core::claims::Verdict;
+use harness_core::grid;
+use harness_core::manifest::Manifest;
 use harness_core::run::RunTable;
 use harness_core::size::Size;
 use harness_core::tuning::Tuner;
-use harness_core::{Axes, grid};
 use minijinja::{Value, context};
 use polars::prelude::DataFrame;
 
@@ -90,7 +89,7 @@ pub fn export_as(
     }
 
     let mut files = Files::new();
-    let grids = grids(results.manifest, results.size, table);
+    let grids = grids(results.manifest, kind, results.size, table);
     let table = &*table.without_pilots();
     let is_crate = format == Format::RoCrate;
 
@@ -119,7 +118,7 @@ pub fn export_as(
     }
     if is_crate {
         files.extend(about.files.clone());
-        let description = ro_crate::description(results, about, &files)?;
+        let description = ro_crate::description(results, kind, about, &files)?;
         files.insert(ro_crate::FILE.into(), description);
     }
     Ok(files)
@@ -134,8 +133,13 @@ fn claim_tables(results: &Results<'_>) -> [(&'static str, DataFrame); 2] {
     ]
 }
 
-/// Returns a paper's grids, with the settings that an experiment, its claims or `[own-data]` have tuned.
-fn grids<'a>(manifest: &'a Manifest, size: Size, table: &RunTable) -> runs::Grids<'a> {
+/// Returns a paper's grids, with the settings that an experiment, its kind of report or `[own-data]` have tuned.
+fn grids<'a>(
+    manifest: &'a Manifest,
+    kind: &dyn ReportKind,
+    size: Size,
+    table: &RunTable,
+) -> runs::Grids<'a> {
     let mut grids = runs::Grids::new(manifest, size);
     grids.real_axes.clone_from(&manifest.real_axes);
     let own_data = Comparison::new(manifest, size, table);
@@ -149,42 +153,14 @@ fn grids<'a>(manifest: &'a Manifest, size: Size, table: &RunTable) -> runs::Grid
                 .flat_map(Group::entries)
                 .map(|it| it.point.clone())
                 .collect()
-        } else if manifest.tunes_one_line() {
-            unrejected(manifest, size, spec, table)
+        } else if let Some(winners) = kind.winners(manifest, size, spec, table) {
+            winners
         } else {
             continue;
         };
         grids.winners.insert(&spec.name, winners);
     }
     grids
-}
-
-/// Returns the grid points of an experiment, without the candidates that the tuning of no claim has chosen.
-fn unrejected(
-    manifest: &Manifest,
-    size: Size,
-    spec: &ExperimentSpec,
-    table: &RunTable,
-) -> Vec<Axes> {
-    let measurements = measure(manifest, &[], size, table);
-    let chosen = tuned_settings(manifest, size, &measurements);
-    let claims = manifest.claims.iter();
-    let parts = claims.flat_map(|claim| tuned_parts(manifest, size, claim, &measurements));
-    let sides = parts.flat_map(|part| part.tasks).flatten();
-    let candidates: BTreeSet<Axes> = sides
-        .flat_map(|it| it.settings)
-        .map(|it| it.point)
-        .collect();
-
-    // A setting has all folds.
-    let fold = manifest.properties().fold_axis;
-    let fold = Vec::from_iter(fold.map(|axis| axis.name.clone()));
-    let mut points = grid::points(spec, size);
-    points.retain(|point| {
-        let setting = point.without(&fold);
-        chosen.contains(&setting) || !candidates.contains(&setting)
-    });
-    points
 }
 
 /// Returns the verdicts as `JUnit` XML, with a test case for each claim.
@@ -222,9 +198,10 @@ pub fn write_runs_parquet(
     folder: &Path,
     runs: &RunTable,
     manifest: &Manifest,
+    kind: &dyn ReportKind,
     size: Size,
 ) -> Result<(), ReportError> {
-    let grids = grids(manifest, size, runs);
+    let grids = grids(manifest, kind, size, runs);
     for (name, bytes) in runs::as_parquet(runs, Some(&grids))? {
         write_atomically(&folder.join(name), &bytes)?;
     }

@@ -3,6 +3,7 @@
 use serde_json::{Value, json};
 
 use crate::files::Files;
+use crate::kind::ReportKind;
 use crate::results::Results;
 use harness_formats::error::ReportError;
 
@@ -34,8 +35,7 @@ fn author_id(index: usize) -> String {
 }
 
 /// Returns the entity of the crate as a whole.
-fn root(results: &Results<'_>, about: &RoCrate, files: &Files) -> Value {
-    let paper = &results.manifest.paper;
+fn root(name: &str, about: &RoCrate, files: &Files) -> Value {
     let parts: Vec<Value> = files.keys().map(|name| id(name)).collect();
     let licences: Vec<Value> = files
         .keys()
@@ -46,7 +46,7 @@ fn root(results: &Results<'_>, about: &RoCrate, files: &Files) -> Value {
     let mut root = json!({
         "@id": "./",
         "@type": "Dataset",
-        "name": format!("{}, run again at size {}", paper.title, results.size.word()),
+        "name": name,
         "description": format!("Measurements and verdicts of `{}`.", about.command),
         "datePublished": about.date,
         "about": id("#paper"),
@@ -56,27 +56,21 @@ fn root(results: &Results<'_>, about: &RoCrate, files: &Files) -> Value {
     if !licences.is_empty() {
         root["license"] = licences.into();
     }
-    if results.manifest.has_leaderboard() {
-        root["name"] = format!("{}, size {}", paper.title, results.size.word()).into();
-    }
     root
 }
 
-/// Returns the entity of the paper or race.
-fn article(results: &Results<'_>) -> Value {
+/// Returns the entity of the work that the crate is about.
+fn article(results: &Results<'_>, subject_type: &str) -> Value {
     let paper = &results.manifest.paper;
     let author_ids: Vec<Value> = (0..paper.authors.len())
         .map(|index| id(&author_id(index)))
         .collect();
     let mut article = json!({
         "@id": "#paper",
-        "@type": "ScholarlyArticle",
+        "@type": subject_type,
         "name": paper.title,
         "author": author_ids,
     });
-    if results.manifest.has_leaderboard() {
-        article["@type"] = "CreativeWork".into();
-    }
     // A manifest without a year has 0.
     if paper.year > 0 {
         article["datePublished"] = paper.year.to_string().into();
@@ -87,9 +81,11 @@ fn article(results: &Results<'_>) -> Value {
 /// Returns the contents of [`FILE`] for a crate with these files.
 pub(super) fn description(
     results: &Results<'_>,
+    kind: &dyn ReportKind,
     about: &RoCrate,
     files: &Files,
 ) -> Result<Vec<u8>, ReportError> {
+    let names = kind.names(results);
     let mut graph = vec![
         json!({
             "@id": FILE,
@@ -97,8 +93,8 @@ pub(super) fn description(
             "conformsTo": id("https://w3id.org/ro/crate/1.1"),
             "about": id("./"),
         }),
-        root(results, about, files),
-        article(results),
+        root(&names.dataset, about, files),
+        article(results, names.subject_type),
         json!({
             "@id": "#run",
             "@type": "CreateAction",

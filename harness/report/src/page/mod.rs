@@ -105,13 +105,7 @@ impl Results<'_> {
         seeds: Option<&JudgedSeeds>,
     ) -> Result<Files, ReportError> {
         let plots = plots(self, kind, Styles::default());
-        // The title of a leaderboard may name the user's problem.
-        let escape = if self.manifest.has_leaderboard() {
-            templates::escape_link_text
-        } else {
-            templates::escape_markdown
-        };
-        let title = escape(&self.manifest.paper.title);
+        let title = kind.names(self).heading;
         render_plots(self, kind, origin, seeds, &plots, &title)
     }
 }

@@ -5,7 +5,7 @@ use std::path::Path;
 
 use harness_core::run::{Curve, RunTable};
 use harness_formats::runs::{CELLS_FILE, VALUES_FILE};
-use harness_report::{ParquetTable, parquet_as_csv, write_runs_parquet};
+use harness_report::{PaperReport, ParquetTable, parquet_as_csv, write_runs_parquet};
 use harness_testkit::tempfile::tempdir;
 use polars_arrow::datatypes::ArrowDataType;
 use polars_parquet::read::{infer_schema, read_metadata};
@@ -27,7 +27,7 @@ fn column(file: &Path, name: &str) -> Vec<String> {
 fn holds_every_number_in_the_order_of_the_runs() {
     let table = RunTable::new(runs(&paper()));
     let folder = tempdir().expect("a folder");
-    write_runs_parquet(folder.path(), &table, &paper(), SIZE).expect("written");
+    write_runs_parquet(folder.path(), &table, &paper(), &PaperReport, SIZE).expect("written");
     let cells = folder.path().join(CELLS_FILE);
     let ids: Vec<String> = table
         .runs()
@@ -82,7 +82,7 @@ fn what_is_written_part_by_part_is_whole() {
     }
     let table = RunTable::new(runs);
     let folder = tempdir().expect("a folder");
-    write_runs_parquet(folder.path(), &table, &paper(), SIZE).expect("written");
+    write_runs_parquet(folder.path(), &table, &paper(), &PaperReport, SIZE).expect("written");
     let cells = column(&folder.path().join(CELLS_FILE), "cell");
     assert_eq!(cells.len(), table.runs().len());
     assert_eq!(numbers(folder.path()), recorded(&table));
@@ -94,7 +94,14 @@ fn same_runs_give_the_same_bytes() {
     turned.reverse();
     let folders = [runs(&paper()), turned].map(|runs| {
         let folder = tempdir().expect("a folder");
-        write_runs_parquet(folder.path(), &RunTable::new(runs), &paper(), SIZE).expect("written");
+        write_runs_parquet(
+            folder.path(),
+            &RunTable::new(runs),
+            &paper(),
+            &PaperReport,
+            SIZE,
+        )
+        .expect("written");
         folder
     });
     for name in [CELLS_FILE, VALUES_FILE] {

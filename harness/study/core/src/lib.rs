@@ -7,6 +7,6 @@ mod claims;
 mod manifest;
 mod model;
 
-pub use claims::{Tuning, describe_comparison};
+pub use claims::{Tuning, describe_comparison, tuned_settings, unrejected};
 pub use manifest::{StudyPlugin, study};
 pub use model::{Commas, DataDoubt, Flag, FlagKind, Imported, StepLine, Study, StudyManifest};

@@ -3,11 +3,10 @@
 use std::collections::BTreeMap;
 
 use harness_core::Axes;
-use harness_core::claims::tuned_settings;
 use harness_formats::frame::{FrameBuilder, INTERVAL};
 use harness_report::frames::{Frames, row_axes};
 use harness_report::{Report, Results};
-use harness_study_core::Study;
+use harness_study_core::{Study, tuned_settings};
 use polars::prelude::DataFrame;
 
 use super::aggregate::{AGGREGATES, PROFILES, iqm_name};

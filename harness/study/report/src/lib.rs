@@ -21,13 +21,13 @@ mod task_table;
 mod tasks;
 mod wording;
 
-use harness_core::manifest::Manifest;
-use harness_core::{RunTable, Size};
+use harness_core::manifest::{ExperimentSpec, Manifest};
+use harness_core::{Axes, RunTable, Size};
 use harness_report::figure::Plot;
 use harness_report::frames::Frames;
 use harness_report::latex::Document;
 use harness_report::{PlotSource, Renderer, Report, ReportError, ReportKind, Results};
-use harness_study_core::StudyManifest as _;
+use harness_study_core::{StudyManifest as _, unrejected};
 use minijinja::context;
 
 use self::exhibit::Content;
@@ -40,6 +40,16 @@ pub struct StudyReport;
 impl ReportKind for StudyReport {
     fn collect(&self, manifest: &Manifest, size: Size, runs: &RunTable, report: &mut Report) {
         collect::collect(manifest, size, runs, report);
+    }
+
+    fn winners(
+        &self,
+        manifest: &Manifest,
+        size: Size,
+        spec: &ExperimentSpec,
+        runs: &RunTable,
+    ) -> Option<Vec<Axes>> {
+        unrejected(manifest, size, spec, runs)
     }
 
     fn adjust_plot(&self, source: &PlotSource<'_>, plot: &mut Plot) {

@@ -5,7 +5,7 @@ mod candidates;
 mod contrast;
 mod runs;
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 pub use self::candidates::{TunedPart, TunedSetting, TunedSide, tuned_parts};
 pub use self::contrast::Contrast;
@@ -107,18 +107,4 @@ pub fn chosen_settings(
         chosen.extend(indices.map(|index| settings[index].axes().clone()));
     }
     chosen
-}
-
-/// Returns the [`chosen_settings`] of all claims that tune.
-pub fn tuned_settings(
-    manifest: &Manifest,
-    size: Size,
-    measurements: &[Measurement],
-) -> BTreeSet<Axes> {
-    manifest
-        .claims
-        .iter()
-        .filter(|claim| claim.is_one_line && !claim.rules.tuned.is_empty())
-        .flat_map(|claim| chosen_settings(manifest, size, claim, measurements))
-        .collect()
 }

@@ -8,6 +8,7 @@ mod measure;
 mod one_line;
 mod score;
 mod tasks;
+mod winners;
 
 use std::collections::BTreeSet;
 
@@ -22,6 +23,7 @@ use harness_core::{Cell, Run, RunTable, Size};
 use self::audit::{flags, readings, statistic};
 pub use self::one_line::describe_comparison;
 pub use self::tasks::Tuning;
+pub use self::winners::{tuned_settings, unrejected};
 use crate::model::Study;
 
 impl Audit for Study {

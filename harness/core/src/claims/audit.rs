@@ -14,10 +14,12 @@ pub use super::group::{Group, groups};
 pub use super::looks::Design;
 pub use super::measure::Source;
 pub use super::measure::single_runs::{has_diverged_later, to_measured};
+pub use super::measure::target::Member;
 pub use super::one_line::{Contrast, Observation, Question, SettingRuns, parts_of};
 pub use super::part::{Levels, judge as judge_part, margin, state};
 pub use super::reason::REMEDY;
 pub use super::reduce::{curve, read, recorded};
+use super::row_kind::CostKind;
 use crate::axes::Axes;
 use crate::cell::Cell;
 use crate::model::{Claim, Control, Manifest, Target, Test};
@@ -66,6 +68,11 @@ pub trait Audit {
 
     /// Explains why a run that did not fail has no cost of reaching a target.
     fn target_fault(&self, _: &Target, _: &Run) -> Option<String> {
+        None
+    }
+
+    /// Returns an irregularity that the costs of all runs of one part share.
+    fn doubt_costs(&self, _: &Target, _: &[Member<'_>]) -> Option<CostKind> {
         None
     }
 

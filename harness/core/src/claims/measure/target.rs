@@ -17,10 +17,11 @@ const UNEVEN: f64 = 1.25;
 const EXTREMES: [f64; 2] = [f64::NEG_INFINITY, f64::INFINITY];
 
 /// A run that a part reads.
-struct Member<'a> {
+pub struct Member<'a> {
     /// Its grid point as the claim names it, before a control is applied.
-    label: &'a Axes,
-    run: &'a Run,
+    pub label: &'a Axes,
+    /// The run.
+    pub run: &'a Run,
 }
 
 impl Source<'_> {
@@ -41,7 +42,8 @@ impl Source<'_> {
             let members = self.members(&group, control, replicates, confirms);
             let costs = Costs::new(target, &self.test.statistic, &members);
             let own = RowKind::under(control.map(|control| control.name.as_str()));
-            costs.record_counts(&own, self.design.manifest.has_external_runs(), sink);
+            let audit = self.design.manifest.audit();
+            costs.record_counts(&own, audit.doubt_costs(target, &members), sink);
             if claim.is_one_line {
                 costs.record_curves(sink);
             }
@@ -70,7 +72,6 @@ impl Source<'_> {
                     let groups = std::slice::from_ref(&*group);
                     source.record_single_runs(claim, groups, replicates, &mut renamed);
                 } else {
-                    let audit = self.design.manifest.audit();
                     audit.record_replicates(&source, &group, control, replicates, &mut renamed);
                 }
             }
@@ -218,30 +219,6 @@ impl<'a> Costs<'a> {
         Some((EXTREMES[side], lengths.reduce(f64::max)?))
     }
 
-    /// Returns whether every curve improves at each checkpoint, and runs of one setting differ in their checkpoints.
-    fn hold_only_improvements(&self) -> bool {
-        let sign = if self.target.is_upper { -1.0 } else { 1.0 };
-        let mut curves = Vec::new();
-        for &Member { label, run } in self.members {
-            // Steps that are time stamps differ between runs anyway.
-            if self.target.cost.is_none() && self.target.head_start(&run.records).is_some() {
-                return false;
-            }
-            let curve = run.records.curves.get(&self.target.metric);
-            let points = curve.into_iter().flat_map(Curve::points);
-            let points = points.filter(|(_, value)| value.is_finite());
-            let (steps, values): (Vec<u64>, Vec<f64>) = points.unzip();
-            if !values.is_sorted_by(|a, b| sign * a < sign * b) {
-                return false;
-            }
-            curves.push((label, steps));
-        }
-        curves.windows(2).any(|pair| {
-            let mut steps = pair[0].1.iter().zip(&pair[1].1);
-            pair[0].0 == pair[1].0 && steps.any(|(a, b)| a != b)
-        })
-    }
-
     fn kind(&self, arrival: Arrival) -> CostKind {
         match arrival.value {
             value if value.is_nan() => CostKind::Diverged,
@@ -257,9 +234,8 @@ impl<'a> Costs<'a> {
         }
     }
 
-    fn record_counts(&self, own: &RowKind, is_external: bool, sink: Sink<'_>) {
-        let improving =
-            (is_external && self.hold_only_improvements()).then_some(CostKind::Improving);
+    /// Counts the runs of each kind. All of them also have the kind `shared`.
+    fn record_counts(&self, own: &RowKind, shared: Option<CostKind>, sink: Sink<'_>) {
         // Steps that start together are beyond doubt, but another cost may still be that of one step.
         let is_start_clear = self.target.cost.is_none() && !self.common_starts.is_empty();
         let mut counts: BTreeMap<(CostKind, &Axes), f64> = BTreeMap::new();
@@ -268,12 +244,12 @@ impl<'a> Costs<'a> {
                 // The range that a clock adds is no gap between checkpoints.
                 let logged = self.target.arrival(&run.outcome, &run.records, self.stays);
                 arrival.earliest = logged.unwrap_or(arrival).earliest;
-                let has_head_start = self.target.head_start(&run.records).is_some();
+                let has_head_start = self.target.has_head_start(&run.records);
                 let head_start = (has_head_start && !is_start_clear).then_some(CostKind::HeadStart);
                 for kind in [self.kind(arrival)]
                     .into_iter()
                     .chain(head_start)
-                    .chain(improving)
+                    .chain(shared)
                 {
                     *counts.entry((kind, label)).or_default() += 1.0;
                 }

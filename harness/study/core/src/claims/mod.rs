@@ -4,6 +4,7 @@ mod audit;
 mod confirm;
 mod estimate;
 mod folds;
+mod improvements;
 mod measure;
 mod one_line;
 mod score;
@@ -13,10 +14,10 @@ mod winners;
 use std::collections::BTreeSet;
 
 use harness_core::claims::audit::{
-    Audit, Comparison, Design, Facts, Group, Levels, MeasureClaim, Question, SettingRuns, Sink,
-    Source,
+    Audit, Comparison, Design, Facts, Group, Levels, MeasureClaim, Member, Question, SettingRuns,
+    Sink, Source,
 };
-use harness_core::claims::{Claim, Control, Finding, Measurement, Test};
+use harness_core::claims::{Claim, Control, CostKind, Finding, Measurement, Test};
 use harness_core::manifest::{Manifest, Target};
 use harness_core::{Cell, Run, RunTable, Size};
 
@@ -75,6 +76,10 @@ impl Audit for Study {
 
     fn target_fault(&self, target: &Target, run: &Run) -> Option<String> {
         self.explain_missing_cost(target, run)
+    }
+
+    fn doubt_costs(&self, target: &Target, members: &[Member<'_>]) -> Option<CostKind> {
+        improvements::hold_only_improvements(target, members).then_some(CostKind::Improving)
     }
 
     fn judge_replicates(

@@ -20,7 +20,8 @@ pub use super::range::{is_range, values_or};
 use super::reader::Problems;
 pub use super::reader::{Node, Table, forbid};
 use crate::claims::audit::Audit;
-use crate::model::{Manifest, Properties, Rules, Target, Worker};
+use crate::model::{ExperimentSpec, Manifest, Properties, Rules, Target, Worker};
+use crate::size::Size;
 use crate::value::Value;
 
 /// The plug-ins that may read a manifest.
@@ -76,8 +77,33 @@ pub trait PluginTable: Audit + DynTable + Debug + Send + Sync + RefUnwindSafe + 
         Vec::new()
     }
 
-    /// Records how the user has typed a value of an axis.
-    fn record_spelling(&mut self, _axis: &str, _: &Value, _typed: &str) {}
+    /// Parses a value that the user has typed for an axis of these experiments. The table may record its spelling.
+    fn read_value(
+        &mut self,
+        _: &[ExperimentSpec],
+        _: Size,
+        _axis: &str,
+        typed: TypedValue<'_>,
+    ) -> Value {
+        Value::parse(typed.text())
+    }
+}
+
+/// An axis value on the command line.
+#[derive(Clone, Copy, Debug)]
+pub enum TypedValue<'a> {
+    /// One of `--set`, which replaces the manifest's values.
+    Replacing(&'a str),
+    /// One of `--case`, which adds to them.
+    Added(&'a str),
+}
+
+impl<'a> TypedValue<'a> {
+    /// Returns the value as it was typed.
+    pub const fn text(self) -> &'a str {
+        let (Self::Replacing(text) | Self::Added(text)) = self;
+        text
+    }
 }
 
 /// `Clone` and `PartialEq` for a [`PluginTable`] of unknown type.

@@ -2,10 +2,12 @@
 
 use std::collections::BTreeSet;
 
-use harness_core::Value;
 use harness_core::encoding::Encode as _;
-use harness_core::manifest::plugin::Table;
-use harness_core::manifest::{Field, Origin, PluginTable, Properties, Rules, Target};
+use harness_core::manifest::plugin::{Table, TypedValue};
+use harness_core::manifest::{
+    ExperimentSpec, Field, Origin, PluginTable, Properties, Rules, Target,
+};
+use harness_core::{Size, Value};
 
 use super::{scoring, targets};
 use crate::model::Study;
@@ -68,7 +70,31 @@ impl PluginTable for Study {
         keys
     }
 
-    /// The script must receive the value as it was typed. If the text could have been pasted from a report, the
+    fn read_value(
+        &mut self,
+        experiments: &[ExperimentSpec],
+        size: Size,
+        axis: &str,
+        typed: TypedValue<'_>,
+    ) -> Value {
+        let text = typed.text();
+        let spec = experiments.first();
+        let known = spec.map_or_else(Vec::new, |spec| spec.axis_values(axis, size));
+        // A value stays text if the manifest quotes it, as in `"3.10"`.
+        let quoted = known.iter().find(|value| value.as_text() == Some(text));
+        let value = quoted.cloned().unwrap_or_else(|| Value::parse(text));
+
+        // A case that the manifest already has keeps its spelling.
+        if matches!(typed, TypedValue::Replacing(_)) || !known.contains(&value) {
+            self.record_spelling(axis, &value, text);
+        }
+        value
+    }
+}
+
+impl Study {
+    /// The script must receive the value as it was typed, since `1.0` and `1` may mean different things to it.
+    /// If the text could have been pasted from a report, the
     /// manifest's spelling is kept, so that the existing runs are found.
     fn record_spelling(&mut self, axis: &str, value: &Value, typed: &str) {
         let Some(field) = self.axes.iter_mut().find(|field| field.name == axis) else {

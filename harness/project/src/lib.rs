@@ -95,6 +95,7 @@ pub mod plugin {
     pub use crate::records::committed::committed_folder;
     pub use crate::records::inputs::{is_variable, with_digest};
     pub use crate::records::privacy::output::replace_failures;
+    pub use crate::request::axis_options::AxisSet;
     pub use crate::staleness::is_report_stale;
     pub use crate::staleness::smoke::has_result;
     pub use crate::variant::tables_folder;

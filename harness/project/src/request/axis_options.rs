@@ -36,7 +36,7 @@ impl std::fmt::Display for AxisName {
 
 /// `--set [EXPERIMENT.]AXIS=V1,V2`.
 #[derive(Clone, Debug)]
-pub(crate) struct AxisSet {
+pub struct AxisSet {
     /// The argument as typed.
     pub(crate) text: String,
     pub(crate) name: AxisName,
@@ -45,13 +45,21 @@ pub(crate) struct AxisSet {
 }
 
 impl AxisSet {
-    pub(super) fn parse(text: &str) -> Self {
+    /// Parses one entry of [`RunRequest::set`](crate::RunRequest::set).
+    pub fn parse(text: &str) -> Self {
         let values = text.split_once('=').map(|(_, values)| split(values));
         Self {
             text: text.to_owned(),
             name: AxisName::parse(text),
             values: values.unwrap_or_default(),
         }
+    }
+
+    /// Returns its values as typed, if it names this axis of this experiment or of all.
+    pub fn values_of(&self, experiment: &str, axis: &str) -> Option<&[String]> {
+        let named = self.name.experiment.as_ref();
+        (self.name.axis == axis && named.is_none_or(|it| it == experiment))
+            .then_some(&self.values[..])
     }
 }
 
@@ -112,6 +120,8 @@ mod tests {
         assert_eq!(set.name.experiment.as_deref(), Some("rates"));
         assert_eq!(set.name.axis, "start");
         assert_eq!(set.values, ["0.5", "file:a,b=c.csv"]);
+        assert_eq!(set.values_of("rates", "start"), Some(&set.values[..]));
+        assert_eq!(set.values_of("demo", "start"), None);
         assert!(AxisSet::parse("start").values.is_empty());
     }
 

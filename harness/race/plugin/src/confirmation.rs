@@ -3,6 +3,7 @@
 use anyhow::Result;
 use harness_core::Value;
 use harness_core::manifest::Manifest;
+use harness_project::plugin::AxisSet;
 use harness_project::{RunRequest, usage_error};
 use harness_race_core::Race;
 use kit_race::Entry;
@@ -57,8 +58,6 @@ pub(crate) fn lengthen(
 
 /// Returns whether a request has a `--set` for an axis of the leaderboard.
 fn is_set(run: &RunRequest, axis: &str) -> bool {
-    run.set
-        .iter()
-        .filter_map(|text| text.split('=').next())
-        .any(|name| name.trim_start_matches("leaderboard.") == axis)
+    let mut sets = run.set.iter().map(|text| AxisSet::parse(text));
+    sets.any(|set| set.values_of(Race::LEADERBOARD, axis).is_some())
 }

@@ -8,8 +8,7 @@ use anyhow::Result;
 use harness_core::manifest::plugin_table;
 use harness_core::shell::quoted;
 use harness_core::{Size, grid};
-use harness_project::plugin::with_digest;
-use harness_project::text::split;
+use harness_project::plugin::{AxisSet, with_digest};
 use harness_project::{
     LoadedPaper, ParsedRequest, Project, RunOutcome, RunRequest, unknown, usage_error, variant_name,
 };
@@ -296,11 +295,11 @@ fn name_in_run(entry: &Entry) -> String {
 fn take_methods(run: &mut RunRequest) -> Vec<String> {
     let mut methods = Vec::new();
     for text in std::mem::take(&mut run.set) {
-        match text
-            .trim_start_matches("leaderboard.")
-            .strip_prefix("method=")
-        {
-            Some(values) if !values.is_empty() => methods.extend(split(values)),
+        match AxisSet::parse(&text).values_of(Race::LEADERBOARD, "method") {
+            // The run rejects an option without a value.
+            Some(values) if !values.is_empty() && values != [""] => {
+                methods.extend_from_slice(values);
+            }
             _ => run.set.push(text),
         }
     }

@@ -125,7 +125,7 @@ fn check_keys(table: &Table<'_>) {
     }
 }
 
-/// Adds the test of a one-line claim, and its default id and statement, and sets its scale.
+/// Adds the test of a one-line claim, and its default id and statement.
 pub(super) fn complete_one_line(
     claim: &mut Claim,
     number: usize,
@@ -136,16 +136,10 @@ pub(super) fn complete_one_line(
     if claim.id.is_empty() {
         claim.id = format!("C{number}");
     }
-    if let Some((test, scale)) = one_line::test(table, experiments, manifest) {
-        claim.rules.scale = scale;
-        // A target reads the whole curve, whatever the default `at`.
-        let mut targets = experiments.iter().flat_map(|draft| &draft.spec.targets);
-        if targets.any(|target| Some(target.name.as_str()) == test.statistic.metric()) {
-            claim.rules.scoring.checkpoint = None;
-        }
+    if let Some((test, completion)) = one_line::test(table, experiments, manifest, &mut claim.rules)
+    {
         if claim.says.is_empty() {
-            let rules = manifest.has_external_runs().then_some(&claim.rules);
-            claim.says = one_line::statement(table, &test, rules);
+            claim.says = one_line::statement(table, &test, completion, manifest);
         }
         claim.tests.push(test);
     }

@@ -4,7 +4,7 @@ use super::reader::{Node, Table, forbid};
 use super::statistic;
 use crate::model::{At, Concern, Manifest, Rules};
 
-/// Returns whether `at` names a [`Checkpoint`](crate::model::Checkpoint), which only a plug-in reads.
+/// Returns whether `at` names the best step or the last few values, which only a plug-in reads.
 pub fn is_checkpoint(at: Node<'_>) -> bool {
     at.has("best") || at.has("last")
 }
@@ -26,7 +26,8 @@ pub(super) fn rules(table: &Table<'_>, manifest: &Manifest) -> Rules {
     }
     let mut rules = Rules {
         is_literal: node.has("test") && !node.has("says"),
-        ..scored.unwrap_or_default()
+        accepted: Vec::new(),
+        plugin: scored,
     };
 
     let words = Concern::ALL.map(|concern| (concern.name(), concern));

@@ -1,24 +1,27 @@
 //! Reads one-line claims, such as `test = "adam beats sgd on loss"`.
 
+pub(super) mod draft;
 mod names;
 mod sentence;
 
+use self::draft::Completion;
 use self::names::Names;
 use self::sentence::{FORMS, Sentence};
 use crate::diagnostics::list;
 use crate::grid::{self, MAX_POINTS};
 use crate::manifest::experiment::ExperimentDraft;
 use crate::manifest::reader::Table;
-use crate::model::{At, Checkpoint, Choice, Combine, Manifest, Rules, Scale, Statistic, Test};
+use crate::model::{At, Choice, Combine, Manifest, Rules, Statistic, Test};
 use crate::size::Size;
 
-/// Reads the test of a one-line claim, and its scale if it compares across tasks. Returns `None` if it is invalid or its
+/// Reads the test of a one-line claim, with what the plug-in adds to it. Returns `None` if it is invalid or its
 /// experiment's grid is unknown.
 pub(super) fn test(
     table: &Table<'_>,
     experiments: &[ExperimentDraft<'_>],
     manifest: &Manifest,
-) -> Option<(Test, Option<Scale>)> {
+    rules: &mut Rules,
+) -> Option<(Test, Completion)> {
     let node = table.get("test")?;
     let Some(sentence) = Sentence::parse(node.line()?) else {
         node.reject("`test` is not one of the known forms", FORMS);
@@ -57,12 +60,15 @@ pub(super) fn test(
     let properties = manifest.properties();
     let names = Names {
         experiment,
+        plugin: manifest.table.as_deref(),
         properties,
         metrics: [properties.metrics, properties.targets].concat(),
         points,
         span: node.span,
     };
-    match names.test(table, sentence) {
+    let targets = experiments.iter().flat_map(|draft| &draft.spec.targets);
+    let targets: Vec<&str> = targets.map(|target| target.name.as_str()).collect();
+    match names.test(table, sentence, rules, &targets) {
         Ok(test) => Some(test),
         Err(problem) => {
             node.push(*problem);
@@ -72,9 +78,12 @@ pub(super) fn test(
 }
 
 /// Returns the default statement of a claim: its sentence, with everything that the sentence leaves implicit.
-/// Only claims about a user's script or table have `rules`.
-pub(super) fn statement(table: &Table<'_>, test: &Test, rules: Option<&Rules>) -> String {
-    let scoring = rules.map(|rules| &rules.scoring);
+pub(super) fn statement(
+    table: &Table<'_>,
+    test: &Test,
+    completion: Completion,
+    manifest: &Manifest,
+) -> String {
     let mut parts = vec![table.text("test")];
     for (axis, choice) in &test.select.0 {
         if table.node.has("where")
@@ -85,8 +94,9 @@ pub(super) fn statement(table: &Table<'_>, test: &Test, rules: Option<&Rules>) -
     }
 
     if let Some(tuned) = table.get("tune") {
-        let metric = scoring.and_then(|scoring| scoring.tuning_metric(test.statistic.metric()?));
-        let metric = metric.map_or_else(String::new, |metric| format!(" on {}", metric.column));
+        let metric = completion
+            .tuned_on
+            .map_or_else(String::new, |metric| format!(" on {metric}"));
         parts.push(format!(
             "with {} tuned{metric}",
             tuned
@@ -95,18 +105,15 @@ pub(super) fn statement(table: &Table<'_>, test: &Test, rules: Option<&Rules>) -
         ));
     }
 
-    if rules.is_some_and(|rules| rules.scale.is_some()) {
-        parts.push("across tasks".to_owned());
-    }
+    parts.extend(completion.scope);
     if !test.each.is_empty() {
         parts.push(format!("for every {}", test.each.join(" and ")));
     }
 
     if let Statistic::Value(reading) | Statistic::Compare { reading, .. } = &test.statistic {
-        let checkpoint = scoring.and_then(|scoring| scoring.checkpoint.as_ref());
-        parts.extend(describe_reading(&reading.at, checkpoint));
+        parts.extend(describe_reading(&reading.at).or(completion.reading));
         // In a paper, this direction is a default that the author may have overlooked.
-        if scoring.is_none() && reading.combine == Combine::Min {
+        if !manifest.has_external_runs() && reading.combine == Combine::Min {
             parts.push(format!("where lower {} is better", reading.metric));
         }
     }
@@ -114,16 +121,13 @@ pub(super) fn statement(table: &Table<'_>, test: &Test, rules: Option<&Rules>) -
 }
 
 /// Says where each run is read; `None` for its last value.
-fn describe_reading(at: &At, checkpoint: Option<&Checkpoint>) -> Option<String> {
+fn describe_reading(at: &At) -> Option<String> {
     Some(match at {
         At::Max => "at each run's maximum".to_owned(),
         At::Min => "at each run's minimum".to_owned(),
         At::Step(step) => format!("at step {step}"),
         At::Share(fraction) => format!("at {fraction} of each run"),
         At::RatioFrom(step) => format!("relative to step {step}"),
-        At::Last => match checkpoint? {
-            Checkpoint::Best(metric) => format!("at each run's best {}", metric.column),
-            Checkpoint::Last(count) => format!("over the last {count} values"),
-        },
+        At::Last => return None,
     })
 }

@@ -7,6 +7,7 @@
 use std::any::Any;
 use std::fmt::Debug;
 use std::panic::{RefUnwindSafe, UnwindSafe};
+use std::sync::Arc;
 
 use toml::de::{DeTable, DeValue};
 
@@ -15,12 +16,15 @@ pub use super::claim_rules::is_checkpoint;
 pub use super::experiment::{ExperimentDraft, MAX_REPLICATES, replicates};
 use super::keys::{Form, PLUGIN_TABLES};
 pub use super::metrics::DIRECTIONS;
+pub use super::one_line::draft::{Completion, OneLineDraft};
 pub use super::paper::Draft;
 pub use super::range::{is_range, values_or};
 use super::reader::Problems;
 pub use super::reader::{Node, Table, forbid};
+pub use super::variation::varying_axes;
+use crate::axes::Axes;
 use crate::claims::audit::Audit;
-use crate::model::{ExperimentSpec, Manifest, Properties, Rules, Target, Worker};
+use crate::model::{ExperimentSpec, Field, Manifest, Properties, Rules, Target, Test, Worker};
 use crate::size::Size;
 use crate::value::Value;
 
@@ -68,8 +72,23 @@ pub trait PluginTable: Audit + DynTable + Debug + Send + Sync + RefUnwindSafe + 
     }
 
     /// Reads the keys of a claim that say how its runs are scored; `None` if it has no such keys.
-    fn read_rules(&self, _claim: &Table<'_>) -> Option<Rules> {
+    fn read_rules(&self, _claim: &Table<'_>) -> Option<Arc<dyn PluginRules>> {
         None
+    }
+
+    /// Returns whether higher values of a metric are better at all these grid points; `None` if the experiment decides.
+    fn is_higher_better(&self, _metric: &str, _: &[&Axes]) -> Option<bool> {
+        None
+    }
+
+    /// Completes the test and the rules of a one-line claim, or explains why the claim is invalid.
+    fn complete_one_line(
+        &self,
+        draft: &OneLineDraft<'_>,
+        _: &mut Test,
+        _: &mut Rules,
+    ) -> Result<Completion, String> {
+        draft.on_one_task()
     }
 
     /// Returns each key on which the results depend, with the [encoded](crate::encoding) text that reports digest.
@@ -86,6 +105,34 @@ pub trait PluginTable: Audit + DynTable + Debug + Send + Sync + RefUnwindSafe + 
         typed: TypedValue<'_>,
     ) -> Value {
         Value::parse(typed.text())
+    }
+}
+
+/// The keys of a claim that a [`PluginTable`] has read.
+pub trait PluginRules: Any + Debug + Send + Sync + RefUnwindSafe + UnwindSafe {
+    /// Returns whether the claim chooses among settings.
+    fn tunes(&self) -> bool;
+
+    /// Returns the metric that chooses settings, unless it is the judged one.
+    fn tuning_metric(&self, judged: &str) -> Option<&Field>;
+
+    /// Returns whether the claim's differences are in percent.
+    fn is_relative(&self) -> bool;
+
+    /// Returns whether other rules have the same type and value.
+    fn equals(&self, other: &dyn PluginRules) -> bool;
+}
+
+impl dyn PluginRules {
+    /// Returns the rules if they have this type.
+    pub fn get<T: PluginRules>(&self) -> Option<&T> {
+        (self as &dyn Any).downcast_ref()
+    }
+}
+
+impl PartialEq for dyn PluginRules {
+    fn eq(&self, other: &Self) -> bool {
+        self.equals(other)
     }
 }
 

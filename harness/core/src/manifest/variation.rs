@@ -201,7 +201,7 @@ pub(super) fn group_points<'a>(
 }
 
 /// Returns the axes that vary among these points.
-pub(super) fn varying_axes<'a>(mut points: impl Iterator<Item = &'a Axes>) -> BTreeSet<String> {
+pub fn varying_axes<'a>(mut points: impl Iterator<Item = &'a Axes>) -> BTreeSet<String> {
     let Some(first) = points.next() else {
         return BTreeSet::new();
     };

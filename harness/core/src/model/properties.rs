@@ -4,7 +4,6 @@ use std::collections::BTreeMap;
 
 use super::Manifest;
 use super::field::Field;
-use super::rules::Scale;
 use crate::axes::Axes;
 
 /// Where the runs come from.
@@ -38,10 +37,6 @@ pub struct Properties<'a> {
     pub targets: &'a [Field],
     /// The axis over which claims aggregate, such as datasets.
     pub task_axis: Option<&'a Field>,
-    /// The axis of cross-validation folds.
-    pub fold_axis: Option<&'a Field>,
-    /// The default `differences` of claims across tasks.
-    pub scale: Option<Scale>,
     /// Whether each claim tunes on the runs that it judges, and not on pilots.
     pub tunes_in_claims: bool,
     /// Whether new seeds may confirm the settings that a claim has tuned.

@@ -1,37 +1,9 @@
-//! How claims score their runs, and which concerns they accept.
+//! The concerns that a claim accepts, and the rules that a plug-in adds to it.
 
-use super::field::Field;
+use std::sync::Arc;
+
 use crate::diagnostics::how_to_add;
-
-/// The value of a curve that counts, beyond the forms of [`At`](crate::model::At).
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Checkpoint {
-    /// The value at the best step of this metric.
-    Best(Field),
-    /// The mean of this many final values.
-    Last(usize),
-}
-
-/// The keys `at` and `tune-on` of a claim, or their defaults.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Scoring {
-    /// The value that counts; `None` for that of the test.
-    pub checkpoint: Option<Checkpoint>,
-    /// The metric that chooses settings.
-    pub tune_on: Option<Field>,
-}
-
-impl Scoring {
-    /// Returns the metric that chooses settings, unless it is the judged one.
-    pub fn tuning_metric(&self, judged: &str) -> Option<&Field> {
-        let best = match &self.checkpoint {
-            Some(Checkpoint::Best(metric)) => Some(metric),
-            _ => None,
-        };
-        let metric = self.tune_on.as_ref().or(best);
-        metric.filter(|metric| metric.name != judged)
-    }
-}
+use crate::manifest::plugin::PluginRules;
 
 /// An irregularity that leaves a claim inconclusive if it could decide it, unless the claim accepts it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -109,19 +81,13 @@ impl Scale {
 }
 
 /// The rules by which a claim is judged, beyond its tests.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq)]
 pub struct Rules {
-    /// How each run is scored.
-    pub scoring: Scoring,
-    /// The names of the axes in `tune`.
-    pub tuned: Vec<String>,
     pub(crate) accepted: Vec<Concern>,
-    /// The number of new seeds that confirm tuned settings; `None` for the default.
-    pub confirm: Option<u32>,
     /// Whether the statement was made from a one-line test.
     pub(crate) is_literal: bool,
-    /// The scale of a comparison across tasks; `None` for any other claim.
-    pub scale: Option<Scale>,
+    /// The keys that the manifest's plug-in has read from the claim.
+    pub plugin: Option<Arc<dyn PluginRules>>,
 }
 
 impl Rules {

@@ -5,7 +5,8 @@ use super::runs::{Question, SettingRuns};
 use crate::axes::Axes;
 use crate::claims::finding::Measurement;
 use crate::claims::looks::Design;
-use crate::model::{Claim, Field, Manifest, Scale};
+use crate::manifest::plugin::PluginRules;
+use crate::model::{Claim, Field, Manifest};
 use crate::size::Size;
 
 /// The choices of one part of a claim.
@@ -56,7 +57,9 @@ pub fn tuned_parts(
     claim: &Claim,
     measurements: &[Measurement],
 ) -> Vec<TunedPart> {
-    if !claim.is_one_line || (manifest.tunes_in_claims() && claim.rules.tuned.is_empty()) {
+    let rules = claim.rules.plugin.as_deref();
+    let is_untuned = manifest.tunes_in_claims() && !rules.is_some_and(PluginRules::tunes);
+    if !claim.is_one_line || is_untuned {
         return Vec::new();
     }
 
@@ -77,7 +80,7 @@ pub fn tuned_parts(
             parts.push(TunedPart {
                 group: question.empty.group.clone(),
                 tasks,
-                is_relative: matches!(claim.rules.scale, Some(Scale::Relative | Scale::Both)),
+                is_relative: rules.is_some_and(PluginRules::is_relative),
                 rises_with_lead: question.sign > 0.0,
                 tuning_metric: question.tuning_metric().cloned(),
             });

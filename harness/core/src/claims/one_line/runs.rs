@@ -219,7 +219,7 @@ impl<'a> Question<'a> {
     /// Returns the metric that chooses the settings, if it is not the judged one.
     pub fn tuning_metric(&self) -> Option<&'a Field> {
         let judged = self.test.statistic.metric().unwrap_or_default();
-        self.rules.scoring.tuning_metric(judged)
+        self.rules.plugin.as_deref()?.tuning_metric(judged)
     }
 
     /// Returns the settings that have runs left under the claim's rules.

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use super::draft::{Completion, OneLineDraft};
 use super::sentence::{Sentence, Verb};
 use crate::axes::Axes;
 use crate::claims::{Group, groups};
@@ -10,10 +11,11 @@ use crate::grid;
 use crate::manifest::axes;
 use crate::manifest::claim_rules;
 use crate::manifest::experiment::ExperimentDraft;
+use crate::manifest::plugin::PluginTable;
 use crate::manifest::reader::{Node, Table};
 use crate::manifest::variation::varying_axes;
 use crate::model::{
-    Choice, Combine, Comparison, Estimand, Field, Properties, Reading, Scale, Selection, Statistic,
+    Choice, Combine, Comparison, Estimand, Field, Properties, Reading, Rules, Selection, Statistic,
     Test,
 };
 use crate::size::Size;
@@ -24,6 +26,7 @@ type Resolved<T> = Result<T, Box<Problem>>;
 /// The names that a claim may use.
 pub(super) struct Names<'a> {
     pub(super) experiment: &'a ExperimentDraft<'a>,
+    pub(super) plugin: Option<&'a dyn PluginTable>,
     pub(super) properties: Properties<'a>,
     /// The metrics that are a user's columns, and their targets.
     pub(super) metrics: Vec<Field>,
@@ -34,12 +37,14 @@ pub(super) struct Names<'a> {
 }
 
 impl Names<'_> {
-    /// Resolves the names in a sentence, and returns its test and scale.
+    /// Resolves the names in a sentence, and returns its test with what the plug-in adds.
     pub(super) fn test(
         &self,
         table: &Table<'_>,
         mut sentence: Sentence,
-    ) -> Resolved<(Test, Option<Scale>)> {
+        rules: &mut Rules,
+        targets: &[&str],
+    ) -> Resolved<(Test, Completion)> {
         // The subject may be the metric, as in "accuracy reaches 0.9".
         if sentence.metric.is_none()
             && self.side(&sentence.subject).is_err()
@@ -51,7 +56,12 @@ impl Names<'_> {
         let metric = self.metric(sentence.metric.as_deref())?;
         let subject = self.side(&sentence.subject)?;
         let select = self.selection(table)?;
-        let direction = self.direction(&metric, &subject, &select);
+        let is_subject = |point: &&Axes| select.takes(point) && grid::has(point, &subject);
+        let subject_points: Vec<&Axes> = self.points.iter().filter(is_subject).collect();
+        let direction = self
+            .plugin
+            .and_then(|plugin| plugin.is_higher_better(&metric, &subject_points));
+        let reads_target = targets.contains(&metric.as_str());
         let larger_is_better =
             direction.unwrap_or_else(|| self.experiment.spec.maximised.contains(&metric));
         let mut test =
@@ -65,21 +75,22 @@ impl Names<'_> {
             (Some(tuning), None) => tuning.free_in_selection(&test.select),
             (None, node) => self.axes(node)?,
         };
-        let (pooled, is_across_tasks) = self.pool(&test, &tuned)?;
-        let scale = self.scale(table, &sentence, is_across_tasks)?;
-        if direction.is_none() && !is_across_tasks {
-            return self.problem(
-                "the metric's direction differs between these tasks; select those of one direction with `where`",
-            );
-        }
+        let draft = OneLineDraft {
+            table,
+            points: &self.points,
+            subject_points: &subject_points,
+            tuned: &tuned,
+            margin: sentence.scale,
+            reads_target,
+        };
+        let completion = match self.plugin {
+            Some(plugin) => plugin.complete_one_line(&draft, &mut test, rules),
+            None => draft.on_one_task(),
+        };
+        let completion = completion.or_else(|message| self.problem(message))?;
 
-        test.name.push_str(match scale {
-            Some(Scale::Relative | Scale::Both) => " across tasks (%)",
-            Some(Scale::Absolute) => " across tasks",
-            None => "",
-        });
-        self.range_over_untuned(&mut test, &[tuned, pooled].concat())?;
-        Ok((test, scale))
+        self.range_over_untuned(&mut test, &[&tuned[..], &completion.pooled].concat())?;
+        Ok((test, completion))
     }
 
     /// Builds the comparison of the subject with a number or a baseline, without regard to tuning and tasks.
@@ -135,89 +146,6 @@ impl Names<'_> {
             uncontrolled: None,
             measured: None,
         })
-    }
-
-    /// Returns whether higher values are better; `None` if that differs between the tasks that a claim reads.
-    fn direction(&self, metric: &str, subject: &Axes, select: &Selection) -> Option<bool> {
-        let fields = &self.metrics;
-        let Some(field) = fields.iter().find(|field| field.name == metric) else {
-            return Some(self.experiment.spec.maximised.contains(metric));
-        };
-
-        let mut directions = self
-            .points
-            .iter()
-            .filter(|point| select.takes(point) && grid::has(point, subject))
-            .map(|point| field.is_higher_better_at(point));
-        let first = directions.next().unwrap_or(field.higher_is_better);
-        directions.all(|other| other == first).then_some(first)
-    }
-
-    /// Returns the scale of a comparison across tasks: that of the claim or its margin, or else the default.
-    fn scale(
-        &self,
-        table: &Table<'_>,
-        sentence: &Sentence,
-        is_across_tasks: bool,
-    ) -> Resolved<Option<Scale>> {
-        let declared = table.word("differences", &Scale::WORDS);
-
-        let problem = match (sentence.scale, declared) {
-            (Some(Scale::Relative), _) if !is_across_tasks => {
-                "a margin in % needs a comparison across `tasks`; give it in the metric's units"
-            }
-            (_, Some(_)) if !is_across_tasks => {
-                "`differences` needs a comparison across `tasks`; remove it"
-            }
-            (Some(margin), Some(declared)) if margin != declared => {
-                "a margin in % is relative, and any other is absolute; remove `differences`, or change the margin"
-            }
-            (margin, declared) => {
-                let scale = margin.or(declared).or(self.properties.scale);
-                return Ok(is_across_tasks.then_some(scale.unwrap_or(Scale::Both)));
-            }
-        };
-        self.problem(problem)
-    }
-
-    /// Returns the axes whose runs a test combines: the folds, and the tasks of a comparison that reads several.
-    /// Also returns whether the tasks are among them.
-    fn pool(&self, test: &Test, tuned: &[String]) -> Resolved<(Vec<String>, bool)> {
-        let task = self.properties.task_axis.map(|axis| &axis.name);
-        let fold = self.properties.fold_axis.map(|axis| &axis.name);
-        if let Some(axis) = task
-            .into_iter()
-            .chain(fold)
-            .find(|axis| tuned.contains(axis))
-        {
-            return self.problem(format!(
-                "`{axis}` is not a setting, so remove it from `tune`"
-            ));
-        }
-
-        let task = task.filter(|axis| self.compares_across(test, axis));
-        let pooled = task.into_iter().chain(fold).cloned().collect();
-        Ok((pooled, task.is_some()))
-    }
-
-    /// Returns whether a test is a comparison that reads several values of an axis as one.
-    fn compares_across(&self, test: &Test, axis: &str) -> bool {
-        let Statistic::Compare {
-            numerator,
-            denominators,
-            ..
-        } = &test.statistic
-        else {
-            return false;
-        };
-
-        let selected = self.points.iter().filter(|point| test.select.takes(point));
-        let is_fixed = denominators
-            .iter()
-            .chain([numerator])
-            .any(|side| side.get(axis).is_some());
-        let is_separated = test.each.iter().any(|name| name == axis);
-        varying_axes(selected).contains(axis) && !is_fixed && !is_separated
     }
 
     /// Returns the groups of a test at all sizes.

@@ -12,7 +12,7 @@ use harness_core::statistics::best::MIN_RUNS;
 use harness_core::{Axes, Cell, Size, grid};
 
 use super::estimate::compare;
-use crate::model::Study;
+use crate::model::{Study, StudyRules};
 
 /// The number of new seeds beyond which the default does not grow with the grid.
 const MAX_DEFAULT: u32 = 10;
@@ -44,7 +44,7 @@ impl<'a> Confirmation<'a> {
         // By default, the new runs are fewer than half of the grid's.
         let affordable = (seeds * settings.len() as u32 - 1) / (2 * chosen.len() as u32);
         let default = affordable.min(MAX_DEFAULT).max(seeds).max(MIN_RUNS as u32);
-        let count = question.rules.confirm.unwrap_or(default);
+        let count = StudyRules::of(question.rules).confirm.unwrap_or(default);
 
         let is_open = grid.part.state == PartState::Undecided
             && (grid.cause.is_none() || seeds < MIN_RUNS as u32);
@@ -133,7 +133,7 @@ pub(super) fn possible_confirmations(manifest: &Manifest, size: Size) -> BTreeSe
     let declared = manifest
         .claims
         .iter()
-        .filter_map(|claim| claim.rules.confirm);
+        .filter_map(|claim| StudyRules::of(&claim.rules).confirm);
     let count = declared.fold(seeds.max(MAX_DEFAULT), u32::max);
     grid::points(spec, size)
         .into_iter()

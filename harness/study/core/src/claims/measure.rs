@@ -4,11 +4,11 @@ use std::borrow::Cow;
 
 use harness_core::claims::audit::{Group, Sink, Source};
 use harness_core::claims::{Measured, Reason, RowKind};
-use harness_core::manifest::{At, Claim, Control, Scoring, Statistic};
+use harness_core::manifest::{At, Claim, Control, Statistic};
 use harness_core::{Axes, Run, RunTable};
 
 use super::audit::record::{Entry, Reader};
-use crate::model::Study;
+use crate::model::{Scoring, Study, StudyRules};
 
 /// Measures each run in one group of a one-line claim, with the runs on new seeds that confirm it.
 pub(super) fn record_runs(
@@ -26,8 +26,8 @@ pub(super) fn record_runs(
     let confirms = source.design.confirms(source.test);
 
     // A target that only chooses the settings needs its costs too.
-    let tune_on = claim.rules.scoring.tune_on.as_ref();
-    let tune_on = tune_on.filter(|_| !claim.rules.tuned.is_empty());
+    let tune_on = StudyRules::of(&claim.rules).scoring.tune_on.as_ref();
+    let tune_on = tune_on.filter(|_| !StudyRules::of(&claim.rules).tuned.is_empty());
     let tune_on = tune_on.and_then(|it| manifest.target(&source.test.experiment, &it.name));
     let usable = |point: &Axes, replicate| {
         let run = source.run(point, None, replicate)?;
@@ -60,7 +60,7 @@ pub(super) fn record_runs(
 
     let reader = Reader {
         study,
-        scoring: &claim.rules.scoring,
+        scoring: &StudyRules::of(&claim.rules).scoring,
         metric: &reading.metric,
         at: reading.at.clone(),
     };

@@ -6,7 +6,7 @@ use harness_core::claims::{Claim, Measurement, chosen_settings, measure, tuned_p
 use harness_core::manifest::{ExperimentSpec, Manifest};
 use harness_core::{Axes, RunTable, Size, grid};
 
-use crate::model::StudyManifest as _;
+use crate::model::{StudyManifest as _, StudyRules};
 
 /// Returns the [`chosen_settings`] of all claims that tune.
 pub fn tuned_settings(
@@ -56,5 +56,5 @@ pub fn unrejected(
 }
 
 fn tunes(claim: &Claim) -> bool {
-    !claim.rules.tuned.is_empty()
+    !StudyRules::of(&claim.rules).tuned.is_empty()
 }

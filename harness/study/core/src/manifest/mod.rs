@@ -5,6 +5,7 @@ mod guesses;
 // This table has one key per entry; `rustfmt` would put each field on its own line.
 #[rustfmt::skip]
 mod keys;
+mod one_line;
 mod scoring;
 mod table;
 mod targets;

@@ -1,12 +1,12 @@
 //! Reads the keys that say how a study's runs are scored: `at`, `tune-on` and `confirm`.
 
 use harness_core::diagnostics::Problem;
+use harness_core::manifest::Field;
 use harness_core::manifest::keys::CLAIM_AT;
 use harness_core::manifest::plugin::{MAX_REPLICATES, Node, Table, forbid, is_checkpoint};
-use harness_core::manifest::{Checkpoint, Field, Rules, Scoring};
 use harness_core::statistics::best::MIN_RUNS;
 
-use crate::model::Study;
+use crate::model::{Checkpoint, Scoring, Study, StudyRules};
 
 /// Reads the defaults in `[study]`.
 pub(super) fn defaults(table: &Table<'_>, metrics: &[Field]) -> Scoring {
@@ -22,18 +22,21 @@ pub(super) fn defaults(table: &Table<'_>, metrics: &[Field]) -> Scoring {
 }
 
 /// Reads how a claim scores and tunes its runs.
-pub(super) fn rules(table: &Table<'_>, study: &Study) -> Rules {
+pub(super) fn rules(table: &Table<'_>, study: &Study) -> StudyRules {
     let metrics = [&study.metrics[..], &study.targets].concat();
-    let mut rules = Rules::default();
-    rules.scoring = scoring(table, &metrics, study.scoring.clone());
+    let scoring = scoring(table, &metrics, study.scoring.clone());
     let tuned = table.items("tune");
-    rules.tuned = tuned
+    let tuned = tuned
         .iter()
         .filter_map(|item| find(&study.axes, item.child("name").value.as_str()?))
-        .map(|axis| axis.name.clone())
-        .collect();
+        .map(|axis| axis.name.clone());
+    let rules = StudyRules {
+        scoring,
+        tuned: tuned.collect(),
+        confirm: table.get("confirm").and_then(confirm),
+        scale: None,
+    };
 
-    rules.confirm = table.get("confirm").and_then(confirm);
     if study.is_imported() {
         forbid(
             table.node,

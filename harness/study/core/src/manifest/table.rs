@@ -1,15 +1,16 @@
 //! What the harness asks of a study that has been read.
 
 use std::collections::BTreeSet;
+use std::sync::Arc;
 
 use harness_core::encoding::Encode as _;
-use harness_core::manifest::plugin::{Table, TypedValue};
+use harness_core::manifest::plugin::{Completion, OneLineDraft, PluginRules, Table, TypedValue};
 use harness_core::manifest::{
-    ExperimentSpec, Field, Origin, PluginTable, Properties, Rules, Target,
+    ExperimentSpec, Field, Origin, PluginTable, Properties, Rules, Target, Test,
 };
-use harness_core::{Size, Value};
+use harness_core::{Axes, Size, Value};
 
-use super::{scoring, targets};
+use super::{one_line, scoring, targets};
 use crate::model::Study;
 
 impl PluginTable for Study {
@@ -32,8 +33,6 @@ impl PluginTable for Study {
             metrics: &self.metrics,
             targets: &self.targets,
             task_axis,
-            fold_axis,
-            scale: self.scale,
             tunes_in_claims: true,
             can_confirm: !self.is_imported() && task_axis.is_none() && fold_axis.is_none(),
             has_own_summary: true,
@@ -45,8 +44,21 @@ impl PluginTable for Study {
         targets::adapt(self, target)
     }
 
-    fn read_rules(&self, claim: &Table<'_>) -> Option<Rules> {
-        Some(scoring::rules(claim, self))
+    fn read_rules(&self, claim: &Table<'_>) -> Option<Arc<dyn PluginRules>> {
+        Some(Arc::new(scoring::rules(claim, self)))
+    }
+
+    fn is_higher_better(&self, metric: &str, points: &[&Axes]) -> Option<bool> {
+        one_line::direction(one_line::metric(self, metric)?, points)
+    }
+
+    fn complete_one_line(
+        &self,
+        draft: &OneLineDraft<'_>,
+        test: &mut Test,
+        rules: &mut Rules,
+    ) -> Result<Completion, String> {
+        one_line::complete(self, draft, test, rules)
     }
 
     /// These keys say how the script is started and how its output is read.

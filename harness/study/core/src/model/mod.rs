@@ -3,16 +3,18 @@
 mod flags;
 mod notation;
 mod remedies;
+mod rules;
 mod steps;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use harness_core::manifest::{Field, Manifest, Scale, Scoring, Target};
+use harness_core::manifest::{Field, Manifest, Scale, Target};
 use harness_core::{Axes, Run};
 
 pub use self::flags::{Flag, FlagKind};
 pub use self::notation::Commas;
+pub(crate) use self::rules::{Checkpoint, Scoring, StudyRules};
 pub use self::steps::StepLine;
 
 /// The source of a study's results: `[study]`.

@@ -3,7 +3,7 @@
 use harness_core::claims::audit::{Comparison, Observation, Question, SettingRuns};
 use harness_core::claims::{PartState, RowKind};
 use harness_core::diagnostics::list_of;
-use harness_core::manifest::{Checkpoint, Concern};
+use harness_core::manifest::Concern;
 use harness_core::statistics::standard_deviation;
 
 use super::lengths::{
@@ -13,7 +13,7 @@ use super::lengths::{
 use super::{DataChecks as _, PEAK, peak_remedy, range};
 use crate::claims::estimate::{compare, has_problems};
 use crate::claims::tasks;
-use crate::model::Study;
+use crate::model::{Checkpoint, Study, StudyRules};
 
 /// The number of settings that a note names.
 const MAX_NAMED: usize = 2;
@@ -347,7 +347,7 @@ impl<'a> Sides<'a> {
             return;
         };
 
-        let checkpoint = &self.question.rules.scoring.checkpoint;
+        let checkpoint = &StudyRules::of(self.question.rules).scoring.checkpoint;
         // Early stopping is the reason to read each run at its best validation step.
         if task.is_by_design && matches!(checkpoint, Some(Checkpoint::Best(_))) {
             return;

@@ -4,12 +4,12 @@ use std::collections::BTreeMap;
 
 use harness_core::claims::Reason;
 use harness_core::claims::audit::groups;
-use harness_core::manifest::{At, Checkpoint, Claim, Manifest, Statistic, Target, Test};
+use harness_core::manifest::{At, Claim, Manifest, Statistic, Target, Test};
 use harness_core::run::Curve;
 use harness_core::{Axes, Outcome, Run, RunTable, Size, stored_names};
 
 use super::lengths::extremes;
-use crate::model::{StepLine, Study};
+use crate::model::{Checkpoint, StepLine, Study, StudyRules};
 
 /// The remedy for runs without a counter.
 const NAME_A_COUNTER: &str = "print a counter such as `step 10` on each value's line, or add \
@@ -71,7 +71,7 @@ impl<'a> UnclearSteps<'a> {
             return None;
         }
         let scoring = if claim.is_one_line {
-            &claim.rules.scoring
+            &StudyRules::of(&claim.rules).scoring
         } else {
             &study.scoring
         };

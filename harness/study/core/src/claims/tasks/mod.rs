@@ -16,6 +16,7 @@ use self::limits::Unit;
 use self::on_scale::Lacking;
 use self::scores::Score;
 pub use self::tuning::Tuning;
+use crate::model::StudyRules;
 
 const NO_RATIOS: &str = "relative differences need scores of one sign, away from zero";
 
@@ -42,7 +43,7 @@ fn compare_with_worst(
     side: Option<usize>,
 ) -> Option<Comparison> {
     let axis = question.design.manifest.properties().task_axis?;
-    let scale = question.rules.scale?;
+    let scale = StudyRules::of(question.rules).scale?;
 
     let tasks = scores::by_task(question, settings, &axis.name);
     let pairs: Vec<[&Score; 2]> = tasks

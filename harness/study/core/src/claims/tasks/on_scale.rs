@@ -8,6 +8,7 @@ use harness_core::statistics::{Interval, sorted};
 
 use super::limits::{Estimate, Unit};
 use super::scores::Score;
+use crate::model::StudyManifest as _;
 
 /// The number of tasks from which Wilcoxon's test can reach the 5 % level.
 const MIN_TASKS: usize = 6;
@@ -134,7 +135,8 @@ fn describe_coverage(question: &Question<'_>, n: usize) -> String {
     if n >= MIN_TASKS {
         return "Wilcoxon's interval covers new tasks".to_owned();
     }
-    let has_folds = question.design.manifest.properties().fold_axis.is_some();
+    let study = question.design.manifest.study();
+    let has_folds = study.is_some_and(|study| study.fold_axis().is_some());
     let covered = if has_folds { "data" } else { "seeds" };
     format!("the interval covers new {covered} on these {n} tasks, not new tasks")
 }

@@ -4,7 +4,7 @@ use harness_core::manifest::{Field, Manifest};
 use harness_core::{Axes, Run};
 
 use super::choice::{Candidate, choose};
-use crate::model::{Study, StudyManifest as _};
+use crate::model::{Study, StudyManifest as _, StudyRules};
 
 /// How a study's report compares methods across tasks: as its first claim across tasks does, or else untuned on its first
 /// metric.
@@ -25,7 +25,7 @@ impl Tuning {
         let claim = manifest
             .claims
             .iter()
-            .find(|claim| claim.rules.scale.is_some());
+            .find(|claim| StudyRules::of(&claim.rules).scale.is_some());
 
         let name = claim.and_then(|claim| claim.tests.first()?.statistic.metric());
         let metric = study
@@ -33,7 +33,9 @@ impl Tuning {
             .iter()
             .find(|metric| name.is_none_or(|name| metric.name == name))?;
 
-        let rules = claim.map(|claim| claim.rules.clone()).unwrap_or_default();
+        let rules = claim
+            .map(|claim| StudyRules::of(&claim.rules).clone())
+            .unwrap_or_default();
         let on = rules
             .scoring
             .tuning_metric(&metric.name)

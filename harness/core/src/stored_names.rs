@@ -1,6 +1,8 @@
 //! Names that runs and reports store beside their metrics. A plug-in writes them, and caches, digests and exports must
 //! recognise them even without it.
 
+/// The prefix of every name below that is a scalar or a curve.
+pub const PREFIX: &str = "study:";
 /// The prefix of a run's scalars that carry a note for the report in their name.
 pub const NOTE: &str = "study:note:";
 /// A scalar of a run that logs no counter, so that its steps only number the values.

@@ -6,6 +6,7 @@
 use std::collections::BTreeSet;
 
 use harness_core::claims::{Measured, Measurement};
+use harness_core::stored_names;
 use harness_core::tuning::CANDIDATES;
 use harness_report::{Report, Summary};
 use serde_json::Value;
@@ -150,9 +151,9 @@ pub(crate) fn keep_shared_summaries(report: &mut Report, other: &Report) {
     report.tables.retain(|stem, table| {
         let others = other.tables.get(stem).into_iter().flat_map(|it| &it.rows);
         let metrics: BTreeSet<&String> = others.map(|row| &row.metric).collect();
-        table
-            .rows
-            .retain(|row| !row.metric.starts_with("study:") || metrics.contains(&row.metric));
+        table.rows.retain(|row| {
+            !row.metric.starts_with(stored_names::PREFIX) || metrics.contains(&row.metric)
+        });
         !stem.ends_with(CANDIDATES) || other.tables.contains_key(stem)
     });
 }

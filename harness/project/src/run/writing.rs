@@ -104,14 +104,10 @@ impl ReportWriter<'_> {
             is_changed_grid: self.selected.is_changed,
             ..Context::from(&self.selected.evidence)
         };
-        let mut results = Results::measure(
-            manifest,
-            self.destination.project.report_kind(manifest),
-            paper.checks,
-            destination.request.size,
-            runs,
-            &context,
-        );
+        let size = destination.request.size;
+        let mut results = destination
+            .project
+            .measure(paper, manifest, size, runs, &context);
         let private = redact(destination.project, manifest, folder, &mut results.report).names;
         if !private.is_empty() {
             let names = listed(private.iter().map(|name| code(name)), MAX_NAMES, ", ");
@@ -141,6 +137,7 @@ impl ReportWriter<'_> {
             is_kept = true;
         }
 
+        // The full context depends on the measurements, so the claims are judged again.
         let context = self.context(&results.report)?;
         let mut results =
             self.destination

@@ -134,13 +134,7 @@ pub(crate) fn select_among(
     request: &ParsedRequest,
     mut papers: Vec<LoadedPaper>,
 ) -> Result<Selection> {
-    if let Some(entries) = &request.entries {
-        for paper in &mut papers {
-            let manifest = Arc::make_mut(&mut paper.manifest);
-            let support = project.entry_support(manifest)?;
-            support.enter(entries, manifest, request.size, &request.data)?;
-        }
-    }
+    add_entries(project, request, &mut papers)?;
 
     let mut root_seed = request.seed.unwrap_or(ROOT_SEED);
     let data = own_data::arguments(project, request)?;
@@ -234,6 +228,23 @@ fn check_all_found(
         request.size.word(),
         remedy.unwrap_or_default()
     ))
+}
+
+/// Lets each paper's plug-in add the request's entries, such as a user's methods in a race.
+fn add_entries(
+    project: &Project,
+    request: &ParsedRequest,
+    papers: &mut [LoadedPaper],
+) -> Result<()> {
+    let Some(entries) = &request.entries else {
+        return Ok(());
+    };
+    for paper in papers {
+        let manifest = Arc::make_mut(&mut paper.manifest);
+        let support = project.entry_support(manifest)?;
+        support.enter(entries, manifest, request.size, &request.data)?;
+    }
+    Ok(())
 }
 
 /// Gives looks to the experiments that declare none. Returns the root seed of the sequential run.

@@ -9,7 +9,7 @@ use std::sync::Arc;
 
 use anyhow::Result;
 use harness_core::claims::RowKind;
-use harness_core::manifest::{Manifest, parse, restrict};
+use harness_core::manifest::{Manifest, restrict};
 use harness_core::seeds::ROOT_SEED;
 use harness_core::{Paper, RunTable};
 use harness_formats::stored::read_real_axes;
@@ -19,6 +19,7 @@ use crate::error::usage_error;
 use crate::own_data;
 use crate::records::inputs::Inputs;
 use crate::records::latest;
+use crate::records::manifest_copy;
 use crate::records::timings;
 use crate::request::ParsedRequest;
 use crate::selection::named::has_reported_cells;
@@ -290,7 +291,7 @@ fn select_recorded(
     let papers = papers.filter_map(|mut paper| {
         let inputs = Inputs::of_variant(&report_folder(project, record, paper.slug))?;
         paper.manifest = project.intern(inputs.manifest);
-        let whole = parse(&format!("{}/paper.toml", paper.slug), paper.manifest).ok()?;
+        let whole = manifest_copy::parse(paper.slug, paper.manifest, &project.tables())?;
         let manifest = whole.requested(&request.named_experiments(&whole));
         Some(LoadedPaper::new(paper, manifest))
     });

@@ -4,7 +4,6 @@ use std::collections::BTreeMap;
 
 use super::Manifest;
 use super::field::Field;
-use super::rules::Scale;
 use crate::axes::Axes;
 
 /// Where the runs come from.
@@ -21,7 +20,6 @@ pub enum Origin<'a> {
 
 /// What a plug-in's table declares about its manifest. The default describes a paper.
 #[derive(Clone, Copy, Debug, Default)]
-#[expect(clippy::struct_excessive_bools, reason = "independent properties")]
 pub struct Properties<'a> {
     /// Where the runs come from.
     pub origin: Origin<'a>,
@@ -39,10 +37,6 @@ pub struct Properties<'a> {
     pub targets: &'a [Field],
     /// The axis over which claims aggregate, such as datasets.
     pub task_axis: Option<&'a Field>,
-    /// The axis of cross-validation folds.
-    pub fold_axis: Option<&'a Field>,
-    /// The default `differences` of claims across tasks.
-    pub scale: Option<Scale>,
     /// Whether each claim tunes on the runs that it judges, and not on pilots.
     pub tunes_in_claims: bool,
     /// Whether new seeds may confirm the settings that a claim has tuned.
@@ -51,8 +45,6 @@ pub struct Properties<'a> {
     pub has_own_summary: bool,
     /// The experiment whose ranking replaces the verdict and its evidence.
     pub leaderboard: Option<&'a str>,
-    /// Whether the results of its own cells ship with the program.
-    pub has_recorded_results: bool,
 }
 
 impl Manifest {
@@ -111,13 +103,6 @@ impl Manifest {
     /// See [`Properties::tunes_in_claims`].
     pub fn tunes_in_claims(&self) -> bool {
         self.properties().tunes_in_claims
-    }
-
-    /// Returns whether a claim tunes on the runs that it judges.
-    pub fn tunes_one_line(&self) -> bool {
-        self.claims
-            .iter()
-            .any(|claim| !claim.rules.tuned.is_empty())
     }
 
     /// Returns a grid point's replicates below `count`. An imported table may lack some of them.

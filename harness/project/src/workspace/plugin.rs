@@ -1,16 +1,18 @@
 //! The interface through which studies and races join a project.
 
 use std::any::Any;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Debug;
 use std::path::Path;
 
 use anyhow::Result;
 use harness_core::manifest::{self, Manifest, Worker};
 use harness_core::{Cell, Paper, RunTable, Size};
-use harness_report::{Differences, Pair, ReportError, ReportKind};
+use harness_report::{Differences, Pair, Report, ReportError, ReportKind};
 use harness_scheduler::source::Source;
-use harness_scheduler::{EngineError, Execution, PaperFacts, Plan, Progress, Work};
+use harness_scheduler::{
+    Engine, EngineError, Execution, PaperFacts, Plan, Progress, Recorded, Work,
+};
 
 use super::observer::Batch;
 use super::{LoadedPaper, Project};
@@ -25,6 +27,14 @@ pub trait Plugin: Debug + Sync {
     /// Returns the parts of a report that it replaces.
     fn report(&self) -> &'static dyn ReportKind;
 
+    /// Adds what the pages show from outside a manifest that has just been read.
+    fn complete(&self, _: &Project, _: &mut Manifest) {}
+
+    /// Returns a Markdown phrase for `reports/README.md` that links to the reports of those papers that are its own.
+    fn index_links(&self, _: &Project, _: &[LoadedPaper]) -> Option<String> {
+        None
+    }
+
     /// Opens the source of results that replaces a worker's processes. `is_output` identifies the harness's own files.
     fn open_source(
         &self,
@@ -36,6 +46,11 @@ pub trait Plugin: Debug + Sync {
         None
     }
 
+    /// Returns what it knows about the runs of that source.
+    fn external_runs(&self) -> Option<&'static dyn ExternalRuns> {
+        None
+    }
+
     /// Returns what it adds to the execution of its papers' cells.
     fn hooks(&self) -> Option<&'static dyn Hooks> {
         None
@@ -44,6 +59,12 @@ pub trait Plugin: Debug + Sync {
     /// Returns how it runs the [`Entries`] of a request, if it accepts any.
     fn entry_support(&self) -> Option<&'static dyn EntrySupport> {
         None
+    }
+
+    /// Returns the results that ship with its papers. Only [`ShippedResults::current`] and [`ShippedResults::supply`] are
+    /// called for the whole project.
+    fn shipped_results(&self) -> &'static dyn ShippedResults {
+        &NothingShipped
     }
 
     /// Writes further files beside the Parquet tables of a run, into a folder that exists.
@@ -92,6 +113,40 @@ pub trait Plugin: Debug + Sync {
 /// A source with the digests that its cells depend on, or the reason why it cannot be read.
 pub type OpenedSource = Result<(Box<dyn Source>, PaperFacts), String>;
 
+/// The inputs and the saved output of the runs that a plug-in's source provides. No method starts a run.
+pub trait ExternalRuns: Sync {
+    /// Returns the fingerprint of each file and `$VARIABLE` that the valid runs of some cells have read, in a form that a
+    /// report can hold.
+    fn fingerprints(&self, project: &Project, work: &Work<'_>) -> BTreeMap<String, String>;
+
+    /// Returns the files and folders among those inputs; `None` if they are no longer known. `exists` looks for a file.
+    fn files(
+        &self,
+        project: &Project,
+        work: &Work<'_>,
+        exists: &dyn Fn(&str) -> bool,
+    ) -> Option<BTreeSet<String>>;
+
+    /// Returns whether the runs with these fingerprints had the code among the files with these digests.
+    fn has_same_code(
+        &self,
+        fingerprints: &BTreeMap<String, String>,
+        digests: &BTreeMap<String, String>,
+    ) -> bool;
+
+    /// Returns whether the outdated runs differ only in environment variables; `None` if no run is outdated.
+    fn has_only_other_variables(&self, project: &Project, work: &Work<'_>) -> Option<bool>;
+
+    /// Returns the files of installed packages that have changed since the valid runs, formatted for a message.
+    fn changed_packages(&self, project: &Project, work: &Work<'_>) -> BTreeSet<String>;
+
+    /// Reads saved runs into the cache, given that they are the only cells of `work` that it lacks.
+    fn read_saved(&self, project: &Project, engine: &mut Engine, work: &Work<'_>) -> Result<()>;
+
+    /// Removes the output that reports of version 0.13 and earlier quoted. Returns whether there was any.
+    fn remove_output(&self, report: &mut Report) -> bool;
+}
+
 /// The behaviour that a plug-in adds to the execution of cells.
 pub trait Hooks: Sync {
     /// Calls `run`, which executes a batch that starts with one of the plug-in's cells.
@@ -109,6 +164,52 @@ pub trait Hooks: Sync {
     /// Adjusts a paper's runs once all of them are known.
     fn finish(&self, runs: &mut RunTable);
 }
+
+/// Results that are committed beside a report, so that no user has to compute them. Every default does nothing.
+pub trait ShippedResults: Sync {
+    /// Returns those of all papers that come from the current sources.
+    fn current(&self, _: &Project) -> Vec<Recorded> {
+        Vec::new()
+    }
+
+    /// Completes a plan with those that come from other sources, but are still valid.
+    fn supply(&self, _: &Project, _: &Engine, _: &mut Plan<'_>) {}
+
+    /// Makes the engine of a paper's own run forget them if they only seem to be valid.
+    fn before_run(&self, _: &Project, _: &mut Engine, _slug: &str, _: Size) -> Result<()> {
+        Ok(())
+    }
+
+    /// Writes them after a paper's own run.
+    fn after_run(&self, _: &Project, _: &Engine, _slug: &str, _: Size) -> Result<()> {
+        Ok(())
+    }
+
+    /// Returns whether a paper has any at this size, whatever sources they hold for.
+    fn exist(&self, _: &Project, _slug: &str, _: Size) -> bool {
+        false
+    }
+
+    /// Replaces the estimated seconds of a paper's cells by the times that were recorded with them.
+    fn estimate(&self, _: &Project, _slug: &str, _: Size, _costs: &mut [(Cell, f64)]) {}
+
+    /// Labels them with the current sources, after a run or a verification at size `compared`.
+    ///
+    /// At full size, call it before the provenance changes: valid results of both sizes move to the new sources with it.
+    fn stamp(&self, _: &Project, _slug: &str, _compared: Size) -> Result<()> {
+        Ok(())
+    }
+
+    /// Returns why they would not spare a paper's users the run.
+    fn problem(&self, _: &Project, _: &LoadedPaper, _: Size) -> Option<String> {
+        None
+    }
+}
+
+/// The [`ShippedResults`] of a paper.
+pub(super) struct NothingShipped;
+
+impl ShippedResults for NothingShipped {}
 
 /// A user's programs that a request adds to a paper. Only the paper's plug-in reads the two texts.
 #[derive(Clone, Debug)]

@@ -1,13 +1,16 @@
 //! What the harness asks of a study that has been read.
 
 use std::collections::BTreeSet;
+use std::sync::Arc;
 
-use harness_core::Value;
 use harness_core::encoding::Encode as _;
-use harness_core::manifest::plugin::Table;
-use harness_core::manifest::{Field, Origin, PluginTable, Properties, Rules, Target};
+use harness_core::manifest::plugin::{Completion, OneLineDraft, PluginRules, Table, TypedValue};
+use harness_core::manifest::{
+    ExperimentSpec, Field, Origin, PluginTable, Properties, Rules, Target, Test,
+};
+use harness_core::{Axes, Size, Value};
 
-use super::{scoring, targets};
+use super::{one_line, scoring, targets};
 use crate::model::Study;
 
 impl PluginTable for Study {
@@ -30,8 +33,6 @@ impl PluginTable for Study {
             metrics: &self.metrics,
             targets: &self.targets,
             task_axis,
-            fold_axis,
-            scale: self.scale,
             tunes_in_claims: true,
             can_confirm: !self.is_imported() && task_axis.is_none() && fold_axis.is_none(),
             has_own_summary: true,
@@ -43,8 +44,21 @@ impl PluginTable for Study {
         targets::adapt(self, target)
     }
 
-    fn read_rules(&self, claim: &Table<'_>) -> Option<Rules> {
-        Some(scoring::rules(claim, self))
+    fn read_rules(&self, claim: &Table<'_>) -> Option<Arc<dyn PluginRules>> {
+        Some(Arc::new(scoring::rules(claim, self)))
+    }
+
+    fn is_higher_better(&self, metric: &str, points: &[&Axes]) -> Option<bool> {
+        one_line::direction(one_line::metric(self, metric)?, points)
+    }
+
+    fn complete_one_line(
+        &self,
+        draft: &OneLineDraft<'_>,
+        test: &mut Test,
+        rules: &mut Rules,
+    ) -> Result<Completion, String> {
+        one_line::complete(self, draft, test, rules)
     }
 
     /// These keys say how the script is started and how its output is read.
@@ -68,7 +82,31 @@ impl PluginTable for Study {
         keys
     }
 
-    /// The script must receive the value as it was typed. If the text could have been pasted from a report, the
+    fn read_value(
+        &mut self,
+        experiments: &[ExperimentSpec],
+        size: Size,
+        axis: &str,
+        typed: TypedValue<'_>,
+    ) -> Value {
+        let text = typed.text();
+        let spec = experiments.first();
+        let known = spec.map_or_else(Vec::new, |spec| spec.axis_values(axis, size));
+        // A value stays text if the manifest quotes it, as in `"3.10"`.
+        let quoted = known.iter().find(|value| value.as_text() == Some(text));
+        let value = quoted.cloned().unwrap_or_else(|| Value::parse(text));
+
+        // A case that the manifest already has keeps its spelling.
+        if matches!(typed, TypedValue::Replacing(_)) || !known.contains(&value) {
+            self.record_spelling(axis, &value, text);
+        }
+        value
+    }
+}
+
+impl Study {
+    /// The script must receive the value as it was typed, since `1.0` and `1` may mean different things to it.
+    /// If the text could have been pasted from a report, the
     /// manifest's spelling is kept, so that the existing runs are found.
     fn record_spelling(&mut self, axis: &str, value: &Value, typed: &str) {
         let Some(field) = self.axes.iter_mut().find(|field| field.name == axis) else {

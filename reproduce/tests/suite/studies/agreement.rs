@@ -125,6 +125,20 @@ fn an_earlier_named_run_is_exported_with_a_warning() {
 }
 
 #[test]
+fn a_named_run_is_exported_with_its_own_manifest_after_the_grid_has_changed() {
+    let folder = Folder::new();
+    let manifest = "schema = 2\npaper.title = \"Mine\"\n[study]\ncommand = \"sh train.sh {rate} {seed}\"\n\
+        axes = { rate = [1, 2] }\nmetrics = { loss = \"lower\" }\nreplicates = 2\n";
+    folder.write("paper.toml", manifest);
+    folder.write("train.sh", "echo \"loss: $1.$2\"\n");
+    folder.succeed(&["run", "--name", "first"]);
+
+    folder.write("paper.toml", &manifest.replace("[1, 2]", "[3, 4]"));
+    let (_, _, errors) = folder.run(&["export", "first", "../tables", "--format", "csv"]);
+    assert_contains(&errors, &["uses the manifest of that run"]);
+}
+
+#[test]
 fn a_malformed_manifest_is_an_error_with_its_line() {
     let folder = with_level();
     let valid = read(&folder, "study/paper.toml");

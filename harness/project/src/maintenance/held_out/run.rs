@@ -170,7 +170,7 @@ fn setting_of(project: &Project, slug: &str, run: &HeldOutRun) -> Option<String>
     })
     .ok()?;
 
-    let manifest = manifest::parse(&file, &text).ok()?;
+    let manifest = manifest::parse_with(&file, &text, &project.tables()).ok()?;
     let problems = manifest.held_out?;
     problems
         .iter()

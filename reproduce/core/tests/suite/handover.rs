@@ -100,6 +100,10 @@ fn a_comparison_needs_the_whole_program_if_it_has_scores_to_show() {
             workspace.write(&format!("{side}/{file}"), &text);
         }
     }
+    // As in a comparison with a revision, only one side has its tables.
+    let table = "tables/leaderboard-runs.csv";
+    let text = read(&format!("reports/quick/optimisers/{table}"));
+    workspace.write(&format!("is/{table}"), &text);
     let is_handed_over = |line| launched(&workspace, line).starts_with("launch");
 
     let printed = launched(&workspace, "compare was is");

@@ -169,9 +169,8 @@ fn compare(project: &Project, one: &ReportSet, other: &ReportSet) -> Comparison 
     let mut without_plugin = BTreeMap::new();
     for (Pair { was, is, .. }, [(slug, _), _]) in pairs.iter().zip(&keys) {
         if project.lacks_plugin_of_uncompiled(slug) {
-            // A table may hold NaN, which differs from itself.
-            let [was, is] = [was, is].map(|side| side.report.as_ref().map(Report::files));
-            *without_plugin.entry(slug.clone()).or_default() |= was != is;
+            let [was, is] = [was, is].map(|side| side.report.as_ref());
+            *without_plugin.entry(slug.clone()).or_default() |= has_other_files(was, is);
         }
     }
     let only_was = one.papers_missing_from(other);
@@ -191,6 +190,17 @@ fn compare(project: &Project, one: &ReportSet, other: &ReportSet) -> Comparison 
         only_was,
         only_is: other.papers_missing_from(one),
     }
+}
+
+/// Returns whether two reports differ in a file that both have. A revision is read without its tables and figures.
+fn has_other_files(was: Option<&Report>, is: Option<&Report>) -> bool {
+    let (Some(was), Some(is)) = (was, is) else {
+        return was.is_some() != is.is_some();
+    };
+    // A table may hold NaN, which differs from itself, so the bytes are compared.
+    let is = is.files();
+    let differs = |(name, bytes)| is.get(name).is_some_and(|other| other != bytes);
+    was.files().iter().any(differs)
 }
 
 /// Names each input that differs in some pair of reports.

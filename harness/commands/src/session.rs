@@ -16,7 +16,7 @@ use crate::progress::TerminalObserver;
 use crate::rebuild::Record;
 use crate::{call, output, remedies};
 
-/// What a program consists of.
+/// A program's configuration and plug-ins.
 pub(crate) struct Program {
     pub(crate) config: Config,
     pub(crate) plugins: &'static [&'static dyn CommandPlugin],

@@ -1,4 +1,4 @@
-//! What the lists of claims say about the second full-size run.
+//! The results of the second full-size run, for the lists of claims.
 
 use harness_core::claims::{Claim, Verdict};
 use harness_core::size::Size;

@@ -1,4 +1,4 @@
-//! What a column says about whether a run finished. Tables and the files of scripts follow the same rules.
+//! Reads from a column whether a run finished. Tables and the files of scripts follow the same rules.
 
 use harness_core::Value;
 use harness_core::manifest::Field;

@@ -11,7 +11,7 @@ use super::Session;
 use crate::args::{EntryArguments, RaceArguments};
 use crate::exit::Status;
 
-/// What a [`Plugin`] adds to the command line.
+/// The commands and terminal output of a [`Plugin`].
 pub trait CommandPlugin: Plugin {
     /// Runs a command; `None` if it belongs to another plug-in.
     fn run(&self, session: &Session, command: PluginCommand<'_>) -> Option<Result<Status>>;

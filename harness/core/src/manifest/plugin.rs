@@ -31,7 +31,7 @@ use crate::value::Value;
 /// The plug-ins that may read a manifest.
 pub type Plugins<'a> = &'a [&'a dyn Plugin];
 
-/// What a plug-in has read from outside the manifest, such as a table of results. Only that plug-in knows the type.
+/// Data that a plug-in has read from outside the manifest, such as a table of results. Only that plug-in knows the type.
 pub type ImportedData = dyn Any + Send + Sync;
 
 /// The reader of one top-level table. It is called only for files that have that table, and reports problems through

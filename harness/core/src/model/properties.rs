@@ -18,7 +18,7 @@ pub enum Origin<'a> {
     Imported(&'a str),
 }
 
-/// What a plug-in's table declares about its manifest. The default describes a paper.
+/// The properties that a plug-in's table gives its manifest. The default describes a paper.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Properties<'a> {
     /// Where the runs come from.

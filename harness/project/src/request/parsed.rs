@@ -12,7 +12,7 @@ use super::{RunRequest, TimingRounds};
 use crate::workspace::Project;
 use crate::workspace::layout::COMMITTED;
 
-/// What a run is for, which decides where its results go.
+/// The kind of a run, which decides where its results go.
 #[derive(Clone, Debug)]
 pub(crate) enum RunKind {
     /// The papers' own cells, whose reports replace the committed ones.

@@ -22,7 +22,7 @@ use crate::workspace::Project;
 use crate::workspace::layout::COMMITTED;
 use crate::workspace::writable::unwritable;
 
-/// What one paper's new report is to the project.
+/// The role of one paper's new report in the project.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Role {
     /// It replaces the committed report.

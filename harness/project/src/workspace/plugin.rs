@@ -218,7 +218,7 @@ pub struct Entries {
     pub command: String,
     /// A JSON object that has the key `command`. It is stored with the variant and in a cluster's plan.
     pub record: String,
-    /// What was measured on this machine. It is never stored, so it is empty in a stored request.
+    /// Measurements from this machine. They are never stored, so there are none in a stored request.
     pub measurements: String,
 }
 
@@ -272,7 +272,7 @@ pub struct EntryInputs {
     pub files: BTreeMap<String, String>,
 }
 
-/// What a plug-in adds to the [`Regressions`](crate::Regressions) of two reports.
+/// A plug-in's additions to the [`Regressions`](crate::Regressions) of two reports.
 #[derive(Debug, Default)]
 pub struct PairCheck {
     /// One sentence for each regression.

@@ -120,7 +120,7 @@ pub struct Question<'a> {
     pub test: &'a Test,
     /// The claim's rules.
     pub rules: &'a Rules,
-    /// What is recorded about the test's runs.
+    /// The recorded facts about the test's runs.
     pub facts: Facts<'a>,
     /// The part without any numbers.
     pub empty: Part,

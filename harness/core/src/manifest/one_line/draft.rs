@@ -1,4 +1,4 @@
-//! What a plug-in learns about a one-line claim, and what it adds to that claim.
+//! The input and the result of the step in which a plug-in completes a one-line claim.
 
 use std::collections::BTreeSet;
 
@@ -22,7 +22,7 @@ pub struct OneLineDraft<'a> {
     pub reads_target: bool,
 }
 
-/// What a plug-in adds to a one-line claim. The default adds nothing.
+/// A plug-in's additions to a one-line claim. The default is empty.
 #[derive(Debug, Default)]
 pub struct Completion {
     /// The axes whose runs the test combines.

@@ -1,4 +1,4 @@
-//! What the harness asks of a study that has been read.
+//! Implements the harness's interface to a parsed study.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;

@@ -5,7 +5,7 @@ use std::ops::Bound;
 use harness_core::Run;
 use harness_core::stored_names;
 
-/// What the reader of a run knows about one of its flags.
+/// The kind of a run's flag, as its reader has classified it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum FlagKind {
     /// Nothing.
@@ -25,7 +25,7 @@ pub struct Flag<'a> {
     pub column: &'a str,
     /// The value, or a digest that starts with [`Flag::DIGEST`] if reports must not quote it.
     pub value: &'a str,
-    /// What is known about it.
+    /// Its kind.
     pub kind: FlagKind,
 }
 

@@ -10,7 +10,7 @@
 use std::collections::BTreeSet;
 
 use crate::axes::Axes;
-use crate::model::{Field, Manifest};
+use crate::model::{Columns, Manifest};
 use crate::run::{Outcome, Run};
 
 /// The values of a metric that are better.
@@ -44,23 +44,22 @@ impl Better {
 }
 
 /// The better direction of each metric of one experiment.
-#[derive(Debug, PartialEq, Eq)]
-pub struct Directions {
+#[derive(Debug)]
+pub struct Directions<'a> {
     maximised: BTreeSet<String>,
-    /// The metrics that are a user's columns, whose direction may depend on the task.
-    fields: Vec<Field>,
+    columns: &'a dyn Columns,
 }
 
-impl Directions {
+impl<'a> Directions<'a> {
     /// Reads the directions that a manifest declares.
-    pub fn new(manifest: &Manifest, experiment: &str) -> Self {
-        let fields = manifest.properties().metrics.to_vec();
+    pub fn new(manifest: &'a Manifest, experiment: &str) -> Self {
+        // The direction of a user's column may depend on the task.
         let spec = manifest
             .experiment(experiment)
-            .filter(|_| fields.is_empty());
+            .filter(|_| !manifest.has_external_runs());
         Self {
             maximised: spec.map(|spec| spec.maximised.clone()).unwrap_or_default(),
-            fields,
+            columns: manifest.columns(),
         }
     }
 
@@ -71,11 +70,8 @@ impl Directions {
 
     /// Returns the direction of a metric at a grid point.
     pub fn at(&self, point: &Axes, metric: &str) -> Better {
-        let is_higher = match self.fields.iter().find(|field| field.name == metric) {
-            Some(field) => field.is_higher_better_at(point),
-            None => self.is_maximised(metric),
-        };
-        if is_higher {
+        let declared = self.columns.is_higher_better(metric, &[point]);
+        if declared.unwrap_or_else(|| self.is_maximised(metric)) {
             Better::Higher
         } else {
             Better::Lower

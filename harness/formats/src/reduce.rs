@@ -24,7 +24,7 @@ pub struct ExperimentRuns<'a> {
     pub experiment: &'a ExperimentSpec,
     size: Size,
     band: Band,
-    directions: Directions,
+    directions: Directions<'a>,
     /// The runs that have metrics, by grid point.
     runs: BTreeMap<&'a Axes, Vec<&'a Run>>,
     tuner: Option<Tuner<'a>>,
@@ -35,7 +35,7 @@ pub struct ExperimentRuns<'a> {
 impl<'a> ExperimentRuns<'a> {
     /// Selects the experiment's runs at one size.
     pub fn new(
-        manifest: &Manifest,
+        manifest: &'a Manifest,
         experiment: &'a ExperimentSpec,
         size: Size,
         table: &'a RunTable,

@@ -10,9 +10,8 @@ use std::fmt::Write as _;
 
 use foldhash::fast::FixedState;
 use harness_core::Value;
-use harness_core::manifest::Field;
 use harness_formats::parquet_table::{ParquetTable, ParquetValue};
-use harness_study_core::DataDoubt;
+use harness_study_core::{DataDoubt, Field};
 use indexmap::IndexSet;
 use kit_files::limits::check_shape;
 use kit_files::records::Records;

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use harness_core::manifest::Field;
+use harness_study_core::Field;
 
 use crate::STEPS;
 use crate::output::{Output, is_called};

@@ -1,6 +1,6 @@
 //! Infers the role and direction of a column or metric from its name.
 
-use harness_core::manifest::Field;
+use harness_study_core::Field;
 
 // Whole names, most specific first.
 pub(crate) const SEEDS: &str = "seed random-seed random-state rng-seed seeds replicate replication rep repeat repetition resample trial";

@@ -11,8 +11,7 @@ mod wide;
 use std::path::Path;
 
 use harness_core::Value;
-use harness_core::manifest::Field;
-use harness_study_core::{DataDoubt, Study};
+use harness_study_core::{DataDoubt, Field, Study};
 
 use self::candidate::{Candidate, candidates};
 use crate::columns::{Columns, Wanted, is_empty};

@@ -8,9 +8,8 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use harness_core::diagnostics::nearest;
-use harness_core::manifest::Field;
 use harness_core::user_file;
-use harness_study_core::Study;
+use harness_study_core::{Field, Study};
 
 pub(super) use self::results::Reading;
 use super::columns::guessed_encoding;

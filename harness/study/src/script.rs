@@ -24,7 +24,6 @@ use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 use std::time::SystemTime;
 
-use harness_core::manifest::Field;
 use harness_core::manifest::PluginTable;
 use harness_core::manifest::{ExperimentSpec, Worker};
 use harness_core::running::CellContext;
@@ -32,7 +31,7 @@ use harness_core::seeds::ROOT_SEED;
 use harness_core::{Axes, CellError, Outcome, Size};
 use harness_scheduler::source::{Sources, Task, short_digest};
 use harness_scheduler::{ProgramFailure, Progress, RunError};
-use harness_study_core::Study;
+use harness_study_core::{Field, Study};
 
 use self::baseline::Baseline;
 use self::devices::Occupancy;
@@ -252,7 +251,8 @@ impl Script {
         point: &Axes,
         seed: u64,
     ) -> String {
-        let axes = table.map_or(&self.study.axes[..], |table| table.properties().axes);
+        let changed = table.and_then(|table| table.get::<Study>());
+        let axes = &changed.unwrap_or(&self.study).axes;
         Study::fill(template, |name| {
             let Some(axis) = axes.iter().find(|axis| axis.column == name) else {
                 return (name == "seed").then(|| seed.to_string());

@@ -1,8 +1,7 @@
 //! Reads from a column whether a run finished. Tables and the files of scripts follow the same rules.
 
 use harness_core::Value;
-use harness_core::manifest::Field;
-use harness_study_core::{Flag, FlagKind, Study};
+use harness_study_core::{Field, Flag, FlagKind, Study};
 
 use crate::columns::number;
 use crate::counters::{is_counter, step_rank};

@@ -177,19 +177,10 @@ fn show_experiment(
     Ok(Status::Success)
 }
 
-/// Formats a value of an axis so that `--set` finds its runs.
-fn format_value(manifest: &Manifest, axis: &str, value: &Value) -> String {
-    let fields = manifest.properties().axes;
-    match fields.iter().find(|field| field.name == axis) {
-        Some(field) => field.format_value(value),
-        None => value.to_string(),
-    }
-}
-
 fn format_case(manifest: &Manifest, case: &Axes) -> String {
     let settings: Vec<String> = case
         .iter()
-        .map(|(axis, value)| format!("{axis}={}", format_value(manifest, axis, value)))
+        .map(|(axis, value)| format!("{axis}={}", manifest.columns().format_value(axis, value)))
         .collect();
     settings.join(" ")
 }
@@ -211,7 +202,7 @@ fn summarise_axes<'a>(
             values: spec
                 .axis_values(name, size)
                 .iter()
-                .map(|value| format_value(&paper.manifest, name, value))
+                .map(|value| paper.manifest.columns().format_value(name, value))
                 .collect(),
             allowed: match (runner, point) {
                 (Some(runner), Some(point)) => allowed_on(runner, spec, point, name),

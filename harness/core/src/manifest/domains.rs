@@ -4,18 +4,17 @@ pub(super) mod code;
 
 use super::keys::TUNED_AXIS;
 use super::reader::Node;
-use crate::model::{ExperimentSpec, Field};
+use crate::model::{Columns, ExperimentSpec};
 use crate::size::Size;
 use crate::value::Value;
 
 /// Reads the ranges in the `tune` of an experiment or a claim. Any other node has none.
-pub(super) fn read(tune: Node<'_>, experiment: &mut ExperimentSpec, columns: &[Field]) {
+pub(super) fn read(tune: Node<'_>, experiment: &mut ExperimentSpec, columns: &dyn Columns) {
     let items = tune.items().into_iter();
     let tables = items.filter(|item| item.key == "tune" && item.value.is_table());
     for range in tables.filter_map(|item| item.table(&TUNED_AXIS)) {
         let given = range.line("name");
-        let field = columns.iter().find(|field| field.column == given);
-        let axis = field.map_or_else(|| Field::name_of(&given), |field| field.name.clone());
+        let axis = columns.axis_name(&given);
 
         let values = Size::ALL.map(|size| experiment.axis_values(&axis, size));
         let values: Vec<f64> = values.iter().flatten().filter_map(Value::as_f64).collect();

@@ -57,12 +57,9 @@ pub(super) fn test(
         .iter()
         .flat_map(|size| grid::points(spec, *size))
         .collect();
-    let properties = manifest.properties();
     let names = Names {
         experiment,
-        plugin: manifest.table.as_deref(),
-        properties,
-        metrics: [properties.metrics, properties.targets].concat(),
+        manifest,
         points,
         span: node.span,
     };

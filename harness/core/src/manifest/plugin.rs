@@ -1,7 +1,7 @@
 //! The interface through which a plug-in reads its own table of a manifest.
 //!
 //! A [`Plugin`] parses the table, and stores it in [`Manifest::table`]. From then on, the manifest needs no list of
-//! plug-ins: its [`PluginTable`] gives its [`Properties`] and its [`Audit`]. This module also exports the parts of the
+//! plug-ins: its [`PluginTable`] gives its [`Properties`], its [`Columns`] and its [`Audit`]. This module also exports the parts of the
 //! reader that a plug-in needs.
 
 use std::any::Any;
@@ -22,9 +22,8 @@ pub use super::range::{is_range, values_or};
 use super::reader::Problems;
 pub use super::reader::{Node, Table, forbid};
 pub use super::variation::varying_axes;
-use crate::axes::Axes;
 use crate::claims::audit::Audit;
-use crate::model::{ExperimentSpec, Field, Manifest, Properties, Rules, Target, Test, Worker};
+use crate::model::{Columns, ExperimentSpec, Manifest, Properties, Rules, Target, Test, Worker};
 use crate::size::Size;
 use crate::value::Value;
 
@@ -59,7 +58,7 @@ pub trait Plugin: Debug + Sync {
 }
 
 /// A table that a [`Plugin`] has read. Each method defaults to what a paper needs.
-pub trait PluginTable: Audit + DynTable + Debug + Send + Sync + RefUnwindSafe + UnwindSafe {
+pub trait PluginTable: Audit + Columns + DynTable + Send + RefUnwindSafe + UnwindSafe {
     /// Returns the key of its [`Plugin`].
     fn key(&self) -> &'static str;
 
@@ -73,11 +72,6 @@ pub trait PluginTable: Audit + DynTable + Debug + Send + Sync + RefUnwindSafe + 
 
     /// Reads the keys of a claim that say how its runs are scored; `None` if it has no such keys.
     fn read_rules(&self, _claim: &Table<'_>) -> Option<Arc<dyn PluginRules>> {
-        None
-    }
-
-    /// Returns whether higher values of a metric are better at all these grid points; `None` if the experiment decides.
-    fn is_higher_better(&self, _metric: &str, _: &[&Axes]) -> Option<bool> {
         None
     }
 
@@ -114,13 +108,24 @@ pub trait PluginRules: Any + Debug + Send + Sync + RefUnwindSafe + UnwindSafe {
     fn tunes(&self) -> bool;
 
     /// Returns the metric that chooses settings, unless it is the judged one.
-    fn tuning_metric(&self, judged: &str) -> Option<&Field>;
+    fn tuning_metric(&self, judged: &str) -> Option<TuningMetric>;
 
     /// Returns whether the claim's differences are in percent.
     fn is_relative(&self) -> bool;
 
     /// Returns whether other rules have the same type and value.
     fn equals(&self, other: &dyn PluginRules) -> bool;
+}
+
+/// A metric that chooses the settings of a claim on another one.
+#[derive(Clone, Debug)]
+pub struct TuningMetric {
+    /// Its name in the manifest.
+    pub name: String,
+    /// The user's name for it.
+    pub column: String,
+    /// Whether it is the scalar of a target.
+    pub is_target: bool,
 }
 
 impl dyn PluginRules {

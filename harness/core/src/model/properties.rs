@@ -3,7 +3,6 @@
 use std::collections::BTreeMap;
 
 use super::Manifest;
-use super::field::Field;
 use crate::axes::Axes;
 
 /// Where the runs come from.
@@ -29,14 +28,8 @@ pub struct Properties<'a> {
     pub shared: &'a [String],
     /// The ascending replicates of each grid point, if a table of results lists them.
     pub listed_runs: Option<&'a BTreeMap<Axes, Vec<u32>>>,
-    /// The axes, if they are a user's columns.
-    pub axes: &'a [Field],
-    /// The metrics, most important first, if they are a user's columns.
-    pub metrics: &'a [Field],
-    /// The scalars of `[targets]` that accompany those metrics.
-    pub targets: &'a [Field],
-    /// The axis over which claims aggregate, such as datasets.
-    pub task_axis: Option<&'a Field>,
+    /// The name of the axis over which claims aggregate, such as datasets.
+    pub task_axis: Option<&'a str>,
     /// Whether each claim tunes on the runs that it judges, and not on pilots.
     pub tunes_in_claims: bool,
     /// Whether new seeds may confirm the settings that a claim has tuned.

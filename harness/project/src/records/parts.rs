@@ -100,7 +100,7 @@ pub(crate) fn parts(manifest: &Manifest, size: Size) -> Vec<ReportPart<'_>> {
     parts
 }
 
-fn maximised(directions: &Directions, metrics: &[impl AsRef<str>]) -> Vec<String> {
+fn maximised(directions: &Directions<'_>, metrics: &[impl AsRef<str>]) -> Vec<String> {
     let metrics = metrics.iter().map(AsRef::<str>::as_ref);
     let maximised = metrics.filter(|metric| directions.is_maximised(metric));
     maximised.map(str::to_owned).collect()

@@ -2,7 +2,7 @@
 
 use harness_core::Axes;
 use harness_core::claims::audit::Audit;
-use harness_core::manifest::{Manifest, PluginTable, Properties};
+use harness_core::manifest::{Columns, Manifest, PluginTable, Properties};
 
 /// The settings of a race, returned by [`RaceManifest::race`].
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -46,6 +46,8 @@ impl Race {
     /// The experiment that runs the reference baseline at `factor` times the budget.
     pub const REFERENCE: &str = "reference";
 }
+
+impl Columns for Race {}
 
 impl PluginTable for Race {
     fn key(&self) -> &'static str {

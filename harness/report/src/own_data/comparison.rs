@@ -22,7 +22,7 @@ pub(crate) const LEVEL: f64 = 0.95;
 pub(crate) struct Comparison<'a> {
     pub(crate) own: &'a OwnData,
     pub(crate) spec: &'a ExperimentSpec,
-    pub(crate) directions: Directions,
+    pub(crate) directions: Directions<'a>,
     /// The axis that holds the budget or the target.
     pub(crate) along: &'a str,
     /// One for each combination of the axes that are neither tuned nor name a method.

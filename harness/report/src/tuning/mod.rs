@@ -72,7 +72,7 @@ struct TunedRuns<'a> {
     metrics: Vec<&'a str>,
     /// The numbers of the replicates that are no pilots.
     measured: Range<u32>,
-    directions: Directions,
+    directions: Directions<'a>,
 }
 
 impl TunedRuns<'_> {

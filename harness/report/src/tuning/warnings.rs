@@ -276,16 +276,14 @@ impl Wording<'_> {
 
     /// Returns an axis's name as the manifest spells it.
     fn axis<'n>(&'n self, name: &'n str) -> &'n str {
-        let mut fields = self.manifest.properties().axes.iter();
-        let field = fields.find(|field| field.name == name);
-        field.map_or(name, |field| &field.column)
+        self.manifest.columns().axis_column(name)
     }
 
     /// Returns the values of a point that distinguish its setting, which are none of the `tuned` ones.
     fn setting(&self, point: &Axes, tuned: &[String]) -> Axes {
         // All tasks share one grid.
         let task = self.manifest.properties().task_axis;
-        let task = Vec::from_iter(task.map(|axis| axis.name.clone()));
+        let task = Vec::from_iter(task.map(str::to_owned));
         let setting = point.without(tuned).without(&task);
         let varies = |(axis, value): &(&str, &Value)| {
             self.experiment.axis_values(axis, self.size) != [(*value).clone()]

@@ -9,4 +9,6 @@ mod model;
 
 pub use claims::{Tuning, describe_comparison, tuned_settings, unrejected};
 pub use manifest::{StudyPlugin, study};
-pub use model::{Commas, DataDoubt, Flag, FlagKind, Imported, StepLine, Study, StudyManifest};
+pub use model::{
+    Commas, DataDoubt, Field, Flag, FlagKind, Imported, StepLine, Study, StudyManifest,
+};

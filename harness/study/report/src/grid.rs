@@ -2,11 +2,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use harness_core::manifest::{Field, Manifest};
+use harness_core::manifest::Manifest;
 use harness_core::{Axes, Value};
 use harness_report::Report;
 use harness_report::number::natural_order;
-use harness_study_core::{Study, Tuning};
+use harness_study_core::{Field, Study, Tuning};
 
 use super::mean::Mean;
 use super::ranks::Ranks;

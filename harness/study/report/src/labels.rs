@@ -3,11 +3,11 @@
 use std::collections::BTreeSet;
 
 use harness_core::Axes;
-use harness_core::manifest::{Field, Figure, Manifest};
+use harness_core::manifest::{Figure, Manifest};
 use harness_formats::axes_text::decode_value;
 use harness_formats::summaries::FigureRow;
 use harness_report::figure::{Plot, value_label};
-use harness_study_core::Study;
+use harness_study_core::{Field, Study};
 
 use super::figure::focus;
 use super::stored::MAX_POINTS;

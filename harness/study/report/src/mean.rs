@@ -2,12 +2,11 @@
 
 use std::collections::BTreeSet;
 
-use harness_core::manifest::Field;
 use harness_core::statistics::{fold_correction, mean, mean_interval};
 use harness_core::{Axes, Run};
 use harness_formats::summaries::{Summary, TableRow};
 use harness_report::number::{decimal_place_for, magnitude, with_power};
-use harness_study_core::Study;
+use harness_study_core::{Field, Study};
 
 use super::wording::MISSING;
 

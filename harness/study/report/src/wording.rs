@@ -1,7 +1,6 @@
 //! The headings and phrases that a study's tables and captions share.
 
-use harness_core::manifest::Field;
-use harness_study_core::Study;
+use harness_study_core::{Field, Study};
 
 /// The text of an empty cell.
 pub(crate) const MISSING: &str = "–";

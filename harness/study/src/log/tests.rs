@@ -1,6 +1,6 @@
 //! Tests of the metrics in printed lines.
 
-use harness_core::manifest::Field;
+use harness_study_core::Field;
 
 use super::*;
 use crate::output::Query;

@@ -3,9 +3,8 @@
 use std::collections::BTreeSet;
 
 use harness_core::Value;
-use harness_core::manifest::Field;
 use harness_core::user_file::excerpt;
-use harness_study_core::StepLine;
+use harness_study_core::{Field, StepLine};
 
 use super::{Notation, Output, Steps, is_called_in_any_case, only_called};
 use crate::listed;

@@ -1,9 +1,8 @@
 //! The results of one run, as the terminal shows them and its cell records them.
 
-use harness_core::manifest::Field;
 use harness_core::run::{self, Records};
 use harness_core::stored_names;
-use harness_study_core::{StepLine, Study};
+use harness_study_core::{Field, StepLine, Study};
 use serde_json::json;
 
 use crate::counters::{self, Lengths};

@@ -5,8 +5,8 @@ use super::runs::{Question, SettingRuns};
 use crate::axes::Axes;
 use crate::claims::finding::Measurement;
 use crate::claims::looks::Design;
-use crate::manifest::plugin::PluginRules;
-use crate::model::{Claim, Field, Manifest};
+use crate::manifest::plugin::{PluginRules, TuningMetric};
+use crate::model::{Claim, Manifest};
 use crate::size::Size;
 
 /// The choices of one part of a claim.
@@ -21,7 +21,7 @@ pub struct TunedPart {
     /// Whether the estimate rises as the first side gets better.
     pub rises_with_lead: bool,
     /// The metric that chooses the settings, unless it is the judged one.
-    pub tuning_metric: Option<Field>,
+    pub tuning_metric: Option<TuningMetric>,
 }
 
 /// The settings of one side on one task.
@@ -82,7 +82,7 @@ pub fn tuned_parts(
                 tasks,
                 is_relative: rules.is_some_and(PluginRules::is_relative),
                 rises_with_lead: question.sign > 0.0,
-                tuning_metric: question.tuning_metric().cloned(),
+                tuning_metric: question.tuning_metric(),
             });
         }
     }
@@ -98,11 +98,13 @@ fn tuned_side(
 ) -> Option<TunedSide> {
     let tuning_metric = question.tuning_metric();
     let sign = question.sign_at(chosen);
-    let score_sign = tuning_metric.map_or(sign, |metric| metric.sign_at(chosen));
+    let score_sign = (tuning_metric.as_ref())
+        .and_then(|metric| question.declared_sign(&metric.name, chosen))
+        .unwrap_or(sign);
 
     let task_axis = question.design.manifest.properties().task_axis;
     let is_on_task = |setting: &&SettingRuns<'_>| {
-        task_axis.is_none_or(|axis| setting.point.get(&axis.name) == chosen.get(&axis.name))
+        task_axis.is_none_or(|axis| setting.point.get(axis) == chosen.get(axis))
     };
     let settings: Vec<TunedSetting> = question
         .side(all, side)

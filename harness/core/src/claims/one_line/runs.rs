@@ -8,7 +8,8 @@ use crate::claims::looks::Design;
 use crate::claims::part::{self, Levels};
 use crate::claims::row_kind::RowKind;
 use crate::grid;
-use crate::model::{Combine, Concern, Field, Rules, Statistic, Test};
+use crate::manifest::plugin::TuningMetric;
+use crate::model::{Combine, Concern, Rules, Statistic, Test};
 use crate::statistics::best::{Sample, Side};
 
 /// One run of a setting.
@@ -195,11 +196,17 @@ impl<'a> Question<'a> {
 
     /// Returns the factor that makes higher values better on the task of a grid point.
     pub fn sign_at(&self, point: &Axes) -> f64 {
-        let metrics = self.design.manifest.properties().metrics;
-        let metric = metrics
-            .iter()
-            .find(|metric| Some(metric.name.as_str()) == self.test.statistic.metric());
-        metric.map_or(self.sign, |metric| metric.sign_at(point))
+        let is_target = self.design.manifest.target_of(self.test).is_some();
+        let metric = self.test.statistic.metric().filter(|_| !is_target);
+        let sign = metric.and_then(|metric| self.declared_sign(metric, point));
+        sign.unwrap_or(self.sign)
+    }
+
+    /// Returns that factor for any metric; `None` unless its direction comes with the user's columns.
+    pub(super) fn declared_sign(&self, metric: &str, point: &Axes) -> Option<f64> {
+        let columns = self.design.manifest.columns();
+        let is_higher = columns.is_higher_better(metric, &[point])?;
+        Some(if is_higher { 1.0 } else { -1.0 })
     }
 
     /// Returns the results of a setting, where higher is better.
@@ -217,7 +224,7 @@ impl<'a> Question<'a> {
     }
 
     /// Returns the metric that chooses the settings, if it is not the judged one.
-    pub fn tuning_metric(&self) -> Option<&'a Field> {
+    pub fn tuning_metric(&self) -> Option<TuningMetric> {
         let judged = self.test.statistic.metric().unwrap_or_default();
         self.rules.plugin.as_deref()?.tuning_metric(judged)
     }

@@ -11,12 +11,10 @@ use crate::grid;
 use crate::manifest::axes;
 use crate::manifest::claim_rules;
 use crate::manifest::experiment::ExperimentDraft;
-use crate::manifest::plugin::PluginTable;
 use crate::manifest::reader::{Node, Table};
 use crate::manifest::variation::varying_axes;
 use crate::model::{
-    Choice, Combine, Comparison, Estimand, Field, Properties, Reading, Rules, Selection, Statistic,
-    Test,
+    Choice, Combine, Comparison, Estimand, Manifest, Reading, Rules, Selection, Statistic, Test,
 };
 use crate::size::Size;
 use crate::value::Value;
@@ -26,10 +24,7 @@ type Resolved<T> = Result<T, Box<Problem>>;
 /// The names that a claim may use.
 pub(super) struct Names<'a> {
     pub(super) experiment: &'a ExperimentDraft<'a>,
-    pub(super) plugin: Option<&'a dyn PluginTable>,
-    pub(super) properties: Properties<'a>,
-    /// The metrics that are a user's columns, and their targets.
-    pub(super) metrics: Vec<Field>,
+    pub(super) manifest: &'a Manifest,
     /// The grid points of all sizes.
     pub(super) points: BTreeSet<Axes>,
     /// The sentence.
@@ -58,9 +53,8 @@ impl Names<'_> {
         let select = self.selection(table)?;
         let is_subject = |point: &&Axes| select.takes(point) && grid::has(point, &subject);
         let subject_points: Vec<&Axes> = self.points.iter().filter(is_subject).collect();
-        let direction = self
-            .plugin
-            .and_then(|plugin| plugin.is_higher_better(&metric, &subject_points));
+        let columns = self.manifest.columns();
+        let direction = columns.is_higher_better(&metric, &subject_points);
         let reads_target = targets.contains(&metric.as_str());
         let larger_is_better =
             direction.unwrap_or_else(|| self.experiment.spec.maximised.contains(&metric));
@@ -83,7 +77,7 @@ impl Names<'_> {
             margin: sentence.scale,
             reads_target,
         };
-        let completion = match self.plugin {
+        let completion = match &self.manifest.table {
             Some(plugin) => plugin.complete_one_line(&draft, &mut test, rules),
             None => draft.on_one_task(),
         };
@@ -103,7 +97,7 @@ impl Names<'_> {
         subject: Axes,
         mut select: Selection,
     ) -> Resolved<Test> {
-        let label = if self.metrics.is_empty() || self.experiment.spec.is_target(&metric) {
+        let label = if !self.manifest.quotes_columns() || self.experiment.spec.is_target(&metric) {
             metric.clone()
         } else {
             self.experiment.spec.descriptions[&metric].clone()
@@ -228,23 +222,29 @@ impl Names<'_> {
             .keys()
             .map(String::as_str)
             .collect();
-        let fields = &self.metrics;
+        let columns = self.manifest.columns();
         let mut recorded = known.clone();
         recorded.retain(|name| !self.experiment.spec.is_target(name));
-        match (given, fields.first(), recorded.as_slice()) {
-            (Some(given), ..) => resolve("metric", given, fields, &known, self.span),
-            (None, Some(first), _) => Ok(first.name.clone()),
+        match (given, columns.main_metric(), recorded.as_slice()) {
+            (Some(given), ..) => resolve(
+                "metric",
+                given,
+                columns.metric_name(given),
+                &known,
+                self.span,
+            ),
+            (None, Some(main), _) => Ok(main.to_owned()),
             (None, None, [only]) => Ok((*only).to_owned()),
             _ => self.problem(format!("add `on METRIC`, with one of: {}", list(&known))),
         }
     }
 
     fn axis(&self, given: &str, span: Span) -> Resolved<String> {
-        let fields = self.properties.axes;
+        let name = self.manifest.columns().axis_name(given);
         resolve(
             "axis",
             given,
-            fields,
+            name,
             &self.experiment.spec.axis_names(),
             span,
         )
@@ -353,16 +353,8 @@ impl Names<'_> {
     }
 }
 
-/// Returns the name of an axis or metric that is given by its column or its name.
-fn resolve(
-    what: &str,
-    given: &str,
-    fields: &[Field],
-    known: &[&str],
-    span: Span,
-) -> Resolved<String> {
-    let field = fields.iter().find(|field| field.column == given);
-    let name = field.map_or_else(|| Field::name_of(given), |field| field.name.clone());
+/// Returns the `name` of the axis or metric that the user has `given`, if it is known.
+fn resolve(what: &str, given: &str, name: String, known: &[&str], span: Span) -> Resolved<String> {
     if known.contains(&name.as_str()) {
         Ok(name)
     } else {

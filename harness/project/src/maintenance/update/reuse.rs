@@ -135,10 +135,16 @@ impl ReusePlan {
                 continue;
             };
 
-            let cells = cells(manifest, spec, &grid::points(spec, SIZE));
+            let points = grid::points(spec, SIZE);
+            let cells = cells(manifest, spec, &points);
+            let [before, now] =
+                [&committed.manifest, manifest].map(|it| Directions::new(it, &spec.name));
+            let has_same_directions = |point| {
+                let mut metrics = spec.descriptions.keys();
+                metrics.all(|metric| before.at(point, metric) == now.at(point, metric))
+            };
             let is_unchanged = committed.manifest.experiment(&spec.name) == Some(spec)
-                && Directions::new(&committed.manifest, &spec.name)
-                    == Directions::new(manifest, &spec.name);
+                && points.iter().all(has_same_directions);
             if is_unchanged && !cells.iter().any(|cell| missing.contains(cell)) {
                 self.kept.tables.insert(stem.clone(), table.clone());
             } else {

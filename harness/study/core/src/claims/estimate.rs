@@ -1,11 +1,10 @@
 //! Estimates one part of a study's one-line claim, before any doubt about its runs.
 
 use harness_core::claims::audit::{Comparison, Contrast, Question, SettingRuns};
-use harness_core::manifest::Field;
 use harness_core::statistics::best::Sample;
 
 use super::{folds, tasks};
-use crate::model::Study;
+use crate::model::{Field, Study};
 
 /// Estimates one part from settings that all have runs. The audit calls this again with other values.
 pub(super) fn compare(

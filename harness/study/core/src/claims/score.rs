@@ -1,12 +1,12 @@
 //! Reduces one run of a study to the number that is compared.
 
 use harness_core::claims::{Measured, audit};
-use harness_core::manifest::{At, Field};
+use harness_core::manifest::At;
 use harness_core::run::Curve;
 use harness_core::statistics::mean;
 use harness_core::{Outcome, Run};
 
-use crate::model::{Checkpoint, Scoring, Study};
+use crate::model::{Checkpoint, Field, Scoring, Study};
 
 impl Study {
     /// Returns a run's value of a metric under the study's `at`: NaN if it diverged, and `None` if it has no value.

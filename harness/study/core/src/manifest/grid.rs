@@ -4,13 +4,13 @@ use std::collections::BTreeMap;
 
 use harness_core::Value;
 use harness_core::grid::{self, MAX_POINTS};
+use harness_core::manifest::ExperimentSpec;
 use harness_core::manifest::plugin::{Node, free_values, is_range, per_size, values_or};
-use harness_core::manifest::{ExperimentSpec, Field};
 use harness_core::size::{PerSize, Size};
 use toml::de::DeValue;
 
 use super::new_field;
-use crate::model::Study;
+use crate::model::{Field, Study};
 
 /// Returns a table's entries with dotted keys joined again, because `model.lr` is one name to a script.
 pub(super) fn flat_entries(node: Node<'_>) -> Vec<(String, Node<'_>)> {

@@ -1,5 +1,6 @@
 //! Reads `[study]`, and derives a worker and an experiment from it.
 
+mod columns;
 mod grid;
 mod guesses;
 // This table has one key per entry; `rustfmt` would put each field on its own line.
@@ -20,13 +21,13 @@ use harness_core::manifest::plugin::{
     DIRECTIONS, Draft, ExperimentDraft, MAX_REPLICATES, Node, RESERVED, Table, forbid, inspect,
     replicates,
 };
-use harness_core::manifest::{ExperimentSpec, Field, Figure, ImportedData, Plugin, Worker};
+use harness_core::manifest::{ExperimentSpec, Figure, ImportedData, Plugin, Worker};
 use harness_core::seeds::Scope;
 use harness_core::size::{PerSize, Size};
 use toml::de::DeTable;
 
 use self::keys::STUDY;
-use crate::model::{Imported, StepLine, Study};
+use crate::model::{Field, Imported, StepLine, Study};
 
 const DEFAULT_REPLICATES: u32 = 5;
 /// The number of metrics whose curves are drawn.

@@ -4,9 +4,9 @@ use std::sync::Arc;
 
 use harness_core::Axes;
 use harness_core::manifest::plugin::{Completion, OneLineDraft, varying_axes};
-use harness_core::manifest::{Field, Rules, Scale, Statistic, Test};
+use harness_core::manifest::{Rules, Scale, Statistic, Test};
 
-use crate::model::{Checkpoint, Study, StudyRules};
+use crate::model::{Checkpoint, Field, Study, StudyRules};
 
 /// Returns a metric or a target by its name.
 pub(super) fn metric<'a>(study: &'a Study, name: &str) -> Option<&'a Field> {

@@ -1,12 +1,11 @@
 //! Reads the keys that say how a study's runs are scored: `at`, `tune-on` and `confirm`.
 
 use harness_core::diagnostics::Problem;
-use harness_core::manifest::Field;
 use harness_core::manifest::keys::CLAIM_AT;
 use harness_core::manifest::plugin::{MAX_REPLICATES, Node, Table, forbid, is_checkpoint};
 use harness_core::statistics::best::MIN_RUNS;
 
-use crate::model::{Checkpoint, Scoring, Study, StudyRules};
+use crate::model::{Checkpoint, Field, Scoring, Study, StudyRules};
 
 /// Reads the defaults in `[study]`.
 pub(super) fn defaults(table: &Table<'_>, metrics: &[Field]) -> Scoring {

@@ -6,12 +6,12 @@ use std::sync::Arc;
 use harness_core::encoding::Encode as _;
 use harness_core::manifest::plugin::{Completion, OneLineDraft, PluginRules, Table, TypedValue};
 use harness_core::manifest::{
-    ExperimentSpec, Field, Origin, PluginTable, Properties, Rules, Target, Test,
+    ExperimentSpec, Origin, PluginTable, Properties, Rules, Target, Test,
 };
-use harness_core::{Axes, Size, Value};
+use harness_core::{Size, Value};
 
 use super::{one_line, scoring, targets};
-use crate::model::Study;
+use crate::model::{Field, Study};
 
 impl PluginTable for Study {
     fn key(&self) -> &'static str {
@@ -29,10 +29,7 @@ impl PluginTable for Study {
             folder: Some(&self.folder),
             shared: &self.shared,
             listed_runs: self.runs.as_deref(),
-            axes: &self.axes,
-            metrics: &self.metrics,
-            targets: &self.targets,
-            task_axis,
+            task_axis: task_axis.map(|axis| axis.name.as_str()),
             tunes_in_claims: true,
             can_confirm: !self.is_imported() && task_axis.is_none() && fold_axis.is_none(),
             has_own_summary: true,
@@ -46,10 +43,6 @@ impl PluginTable for Study {
 
     fn read_rules(&self, claim: &Table<'_>) -> Option<Arc<dyn PluginRules>> {
         Some(Arc::new(scoring::rules(claim, self)))
-    }
-
-    fn is_higher_better(&self, metric: &str, points: &[&Axes]) -> Option<bool> {
-        one_line::direction(one_line::metric(self, metric)?, points)
     }
 
     fn complete_one_line(

@@ -1,9 +1,9 @@
 //! Adapts `[targets]` to a study.
 
+use harness_core::manifest::Target;
 use harness_core::manifest::plugin::Node;
-use harness_core::manifest::{Field, Target};
 
-use crate::model::{StepLine, Study};
+use crate::model::{Field, StepLine, Study};
 
 /// Returns the fields under which a study shows its targets.
 pub(super) fn fields(file: Node<'_>) -> Vec<Field> {

@@ -1,5 +1,6 @@
 //! Studies: experiments whose results come from an unchanged script or from a table.
 
+mod field;
 mod flags;
 mod notation;
 mod remedies;
@@ -9,9 +10,10 @@ mod steps;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use harness_core::manifest::{Field, Manifest, Scale, Target};
+use harness_core::manifest::{Manifest, Scale, Target};
 use harness_core::{Axes, Run};
 
+pub use self::field::Field;
 pub use self::flags::{Flag, FlagKind};
 pub use self::notation::Commas;
 pub(crate) use self::rules::{Checkpoint, Scoring, StudyRules};

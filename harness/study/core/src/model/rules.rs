@@ -2,8 +2,10 @@
 
 use std::sync::LazyLock;
 
-use harness_core::manifest::plugin::PluginRules;
-use harness_core::manifest::{Field, Rules, Scale};
+use harness_core::manifest::plugin::{PluginRules, TuningMetric};
+use harness_core::manifest::{Rules, Scale};
+
+use super::field::Field;
 
 /// The value of a curve that counts, beyond the forms of [`At`](harness_core::manifest::At).
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -62,8 +64,14 @@ impl PluginRules for StudyRules {
         !self.tuned.is_empty()
     }
 
-    fn tuning_metric(&self, judged: &str) -> Option<&Field> {
-        self.scoring.tuning_metric(judged)
+    fn tuning_metric(&self, judged: &str) -> Option<TuningMetric> {
+        self.scoring
+            .tuning_metric(judged)
+            .map(|field| TuningMetric {
+                name: field.name.clone(),
+                column: field.column.clone(),
+                is_target: field.is_target,
+            })
     }
 
     fn is_relative(&self) -> bool {

@@ -17,9 +17,9 @@ mod steps;
 
 use harness_core::claims::PartState;
 use harness_core::claims::audit::{Comparison, REMEDY};
-use harness_core::manifest::{Concern, Field, Rules, Statistic, Test};
+use harness_core::manifest::{Concern, Rules, Statistic, Test};
 
-use crate::model::{DataDoubt, Study};
+use crate::model::{DataDoubt, Field, Study};
 
 const PEAK: &str = "each run is read at its own peak, which favours the noisier method";
 

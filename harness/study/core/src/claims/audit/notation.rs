@@ -3,11 +3,10 @@
 use std::collections::BTreeMap;
 
 use harness_core::claims::Reason;
-use harness_core::manifest::Field;
 use harness_core::run::Curve;
 use harness_core::{Run, RunTable};
 
-use crate::model::{Commas, Study};
+use crate::model::{Commas, Field, Study};
 
 /// Returns the runs under each other reading of their numbers, with what is unclear. A metric whose values cannot be
 /// compared is absent from its reading, so no verdict on it holds there.

@@ -5,13 +5,13 @@ use std::collections::BTreeMap;
 
 use harness_core::claims::audit::{Sink, has_diverged_later, recorded, to_measured};
 use harness_core::claims::{Measured, Reason, RowKind};
-use harness_core::manifest::{At, Field};
+use harness_core::manifest::At;
 use harness_core::run::Curve;
 use harness_core::{Axes, Run, RunTable};
 
 use super::lengths::{Ending, Lengths, Unit, extremes, is_axis, is_by_design};
 use crate::claims::score::{best_step, score, truncated, value_at};
-use crate::model::{Checkpoint, Scoring, Study};
+use crate::model::{Checkpoint, Field, Scoring, Study};
 
 /// A run that a one-line claim reads.
 pub(in crate::claims) struct Entry<'a> {

@@ -16,7 +16,7 @@ use self::limits::Unit;
 use self::on_scale::Lacking;
 use self::scores::Score;
 pub use self::tuning::Tuning;
-use crate::model::StudyRules;
+use crate::model::{StudyManifest as _, StudyRules};
 
 const NO_RATIOS: &str = "relative differences need scores of one sign, away from zero";
 
@@ -42,7 +42,7 @@ fn compare_with_worst(
     settings: &[SettingRuns<'_>],
     side: Option<usize>,
 ) -> Option<Comparison> {
-    let axis = question.design.manifest.properties().task_axis?;
+    let axis = question.design.manifest.study()?.task_axis()?;
     let scale = StudyRules::of(question.rules).scale?;
 
     let tasks = scores::by_task(question, settings, &axis.name);

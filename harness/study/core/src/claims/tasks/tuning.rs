@@ -1,10 +1,10 @@
 //! The choices of a claim across tasks that the report's tables and figures follow.
 
-use harness_core::manifest::{Field, Manifest};
+use harness_core::manifest::Manifest;
 use harness_core::{Axes, Run};
 
 use super::choice::{Candidate, choose};
-use crate::model::{Study, StudyManifest as _, StudyRules};
+use crate::model::{Field, Study, StudyManifest as _, StudyRules};
 
 /// How a study's report compares methods across tasks: as its first claim across tasks does, or else untuned on its first
 /// metric.

@@ -2,8 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::Value;
-use crate::axes::Axes;
+use harness_core::manifest::to_name;
+use harness_core::{Axes, Value};
 
 /// An axis or a metric that comes from a user's column.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -25,16 +25,9 @@ pub struct Field {
 impl Field {
     /// Converts a column's name to the form of manifests: `params.weight_decay` gives `weight-decay`.
     pub fn name_of(column: &str) -> String {
-        let lower = ["params.", "metrics.", "config.", "summary."]
-            .into_iter()
-            .find_map(|prefix| column.strip_prefix(prefix))
-            .unwrap_or(column)
-            .to_lowercase();
-        let words: Vec<&str> = lower
-            .split(|c: char| !c.is_alphanumeric())
-            .filter(|word| !word.is_empty())
-            .collect();
-        words.join("-")
+        let mut prefixes = ["params.", "metrics.", "config.", "summary."].into_iter();
+        let bare = prefixes.find_map(|prefix| column.strip_prefix(prefix));
+        to_name(bare.unwrap_or(column))
     }
 
     /// Returns whether higher values of a metric are better on the task of this grid point.

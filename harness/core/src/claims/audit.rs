@@ -23,7 +23,7 @@ use super::row_kind::CostKind;
 use crate::axes::Axes;
 use crate::cell::Cell;
 use crate::model::{Claim, Control, Manifest, Target, Test};
-use crate::run::{Run, RunTable};
+use crate::run::{Outcome, Records, Run, RunTable};
 use crate::size::Size;
 
 /// Measures one claim from some runs.
@@ -64,6 +64,19 @@ pub trait Audit {
         sink: Sink<'_>,
     ) {
         source.record_values(group, replicates, sink);
+    }
+
+    /// Adds a target's scalar to a run's records.
+    ///
+    /// # Errors
+    /// The reason why the records cannot give that cost.
+    fn derive_cost(
+        &self,
+        target: &Target,
+        outcome: &Outcome,
+        records: &mut Records,
+    ) -> Result<(), String> {
+        target.derive(outcome, records)
     }
 
     /// Explains why a run that did not fail has no cost of reaching a target.

@@ -67,14 +67,6 @@ impl Reason {
             remedy: remedy.into(),
         }
     }
-
-    /// Returns the text with a clause between the fact and its remedy, if it has one.
-    pub fn with_consequence(&self, clause: &str) -> String {
-        match self {
-            Self::Unsettled { fact, remedy } => format!("{fact}, {clause}{REMEDY}{remedy}"),
-            other => other.to_string(),
-        }
-    }
 }
 
 impl From<String> for Reason {

@@ -117,12 +117,6 @@ impl Statistic {
         }
     }
 
-    /// Returns whether the statistic reads a curve at a step that the manifest names.
-    pub fn names_step(&self) -> bool {
-        self.reading()
-            .is_some_and(|reading| matches!(reading.at, At::Step(_) | At::RatioFrom(_)))
-    }
-
     /// Returns whether the statistic reads outcomes, and so also accepts cells that ended early.
     pub fn reads_outcomes(&self) -> bool {
         self.metric()

@@ -2,6 +2,7 @@
 
 mod audit;
 mod confirm;
+mod costs;
 mod estimate;
 mod folds;
 mod improvements;
@@ -19,7 +20,8 @@ use harness_core::claims::audit::{
 };
 use harness_core::claims::{Claim, Control, CostKind, Finding, Measurement, Test};
 use harness_core::manifest::{Manifest, Target};
-use harness_core::{Cell, Run, RunTable, Size};
+use harness_core::run::Records;
+use harness_core::{Cell, Outcome, Run, RunTable, Size};
 
 use self::audit::{flags, readings, statistic};
 pub use self::one_line::describe_comparison;
@@ -72,6 +74,15 @@ impl Audit for Study {
         sink: Sink<'_>,
     ) {
         measure::record_runs(self, source, claim, group, replicates, sink);
+    }
+
+    fn derive_cost(
+        &self,
+        target: &Target,
+        outcome: &Outcome,
+        records: &mut Records,
+    ) -> Result<(), String> {
+        costs::derive(target, outcome, records)
     }
 
     fn target_fault(&self, target: &Target, run: &Run) -> Option<String> {

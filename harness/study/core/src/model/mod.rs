@@ -10,8 +10,8 @@ mod steps;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use harness_core::manifest::{Manifest, Scale, Target};
-use harness_core::{Axes, Run};
+use harness_core::Axes;
+use harness_core::manifest::{Manifest, Scale};
 
 pub use self::field::Field;
 pub use self::flags::{Flag, FlagKind};
@@ -126,17 +126,6 @@ impl Study {
     pub const REPEATS: &str = "study:repeats";
     /// The prefix of a run's scalars that hold the highest value of a counter, such as `epoch`.
     pub const LENGTH: &str = "study:length:";
-
-    /// Explains why [`Target::derive`] gave a run no scalar. Such a run still serves the other metrics.
-    pub fn explain_missing_cost(&self, target: &Target, run: &Run) -> Option<String> {
-        if run.records.scalars.contains_key(&target.name) {
-            return None;
-        }
-        let cost = target.checked_cost(&run.outcome, &run.records, &self.step_label());
-        let setting = &run.cell.axes;
-        let of = if setting.is_empty() { "" } else { " of " };
-        Some(format!("in a run{of}{setting}, {}", cost.err()?))
-    }
 
     /// Returns whether the results come from a table.
     pub const fn is_imported(&self) -> bool {

@@ -26,7 +26,11 @@ fn with_costs(
             let bits = logged(1, 12, |step| cost(side, seed, step));
             run.records.curves.insert("bits".to_owned(), bits);
             for target in &manifest.experiments[0].targets {
-                drop(target.derive(&run.outcome, &mut run.records));
+                drop(
+                    manifest
+                        .audit()
+                        .derive_cost(target, &run.outcome, &mut run.records),
+                );
             }
             runs.push(run);
         }

@@ -17,7 +17,7 @@ mod steps;
 
 use harness_core::claims::PartState;
 use harness_core::claims::audit::{Comparison, REMEDY};
-use harness_core::manifest::{Concern, Rules, Statistic, Test};
+use harness_core::manifest::{At, Concern, Rules, Statistic, Test};
 
 use crate::model::{DataDoubt, Field, Study};
 
@@ -49,7 +49,9 @@ fn depends_on_steps(statistic: &Statistic) -> bool {
     match statistic {
         Statistic::Slope { against, .. } => against.is_none(),
         Statistic::Trend { points, axis, .. } => axis.is_none() && !points.is_empty(),
-        _ => statistic.names_step(),
+        _ => {
+            (statistic.reading()).is_some_and(|it| matches!(it.at, At::Step(_) | At::RatioFrom(_)))
+        }
     }
 }
 

@@ -5,7 +5,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use harness_core::claims::audit::Design;
+use harness_core::claims::audit::{Design, REMEDY};
 use harness_core::claims::{Finding, Measured, Measurement, Reason, RowKind, Verdict};
 use harness_core::manifest::{Claim, Target};
 use harness_core::run::Records;
@@ -14,6 +14,7 @@ use harness_core::{RunTable, stored_names};
 
 use super::notation;
 use super::steps::UnclearSteps;
+use crate::claims::costs;
 use crate::model::Study;
 
 /// Returns a claim's measurements under each reading that changes its `original` values.
@@ -189,7 +190,7 @@ fn with_costs(target: &Target, table: &RunTable) -> RunTable {
     let mut runs = table.runs().to_vec();
     for run in &mut runs {
         // An error leaves the run without a cost, and so the claim without a verdict under this reading.
-        drop(target.derive(&run.outcome, &mut run.records));
+        drop(costs::derive(target, &run.outcome, &mut run.records));
     }
     RunTable::new(runs)
 }
@@ -284,9 +285,7 @@ pub(in crate::claims) fn audit(
             part.withhold();
         }
         finding.verdict = Verdict::Inconclusive;
-        finding.cause = reading
-            .cause
-            .with_consequence("and that could decide the claim");
+        finding.cause = with_consequence(&reading.cause, "and that could decide the claim");
         return;
     }
 
@@ -296,6 +295,14 @@ pub(in crate::claims) fn audit(
         let consequence = "which changes the numbers but not the verdict";
         finding
             .notes
-            .push(reading.cause.with_consequence(consequence));
+            .push(with_consequence(&reading.cause, consequence));
+    }
+}
+
+/// Returns the text of a reason with a clause between its fact and its remedy, if it has one.
+fn with_consequence(reason: &Reason, clause: &str) -> String {
+    match reason {
+        Reason::Unsettled { fact, remedy } => format!("{fact}, {clause}{REMEDY}{remedy}"),
+        other => other.to_string(),
     }
 }

@@ -1,4 +1,4 @@
-//! Names that runs and reports store beside their metrics. A plug-in writes them, and caches, digests and exports must
+//! Names that runs and reports store beside their metrics. A plug-in writes them, and caches, digests and reports must
 //! recognise them even without it.
 
 /// The prefix of every name below that is a scalar or a curve.
@@ -24,3 +24,16 @@ pub const NOTATION: &str = "study:notation:";
 pub const FLAG: &str = "study:flag:";
 /// The prefix of the scalar that holds the cost which a run's count omits, followed by the target's name.
 pub const OMITTED: &str = "study:omitted:";
+
+/// The Parquet files that plug-ins add to a run's tables. A later run removes those that it lacks.
+pub const PLUGIN_FRAMES: [&str; 7] = [
+    "means",
+    "tasks",
+    "ranks",
+    "profiles",
+    "leaderboard",
+    "problems",
+    "comparisons",
+];
+/// The figures that are drawn from a report's tables, and so have no CSV file to show that the program wrote them.
+pub const DERIVED_FIGURES: [&str; 3] = ["leaderboard", "leaderboard-profile", "leaderboard-tuning"];

@@ -26,6 +26,7 @@ pub mod reduce;
 pub mod runs;
 pub mod stored;
 pub mod summaries;
+pub mod tables;
 pub mod tidy;
 pub mod trials;
 

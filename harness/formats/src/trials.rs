@@ -20,14 +20,14 @@ pub const TRIALS: &str = "leaderboard-trials";
 pub const TRIAL: &str = "trial";
 
 /// Returns whether a file holds trials.
-pub fn is_trials(bytes: &[u8]) -> bool {
+pub(crate) fn is_trials(bytes: &[u8]) -> bool {
     let line = csv::first_line(bytes);
     let trials = line.split_once(",replicate,metric,");
     trials.is_some_and(|(_, trials)| trials.split(',').all(|name| name.parse::<u32>().is_ok()))
 }
 
 /// Encodes a table in which the trials of a run and metric are adjacent.
-pub fn write(data: &TableRows) -> Vec<u8> {
+pub(crate) fn write(data: &TableRows) -> Vec<u8> {
     let axes: Vec<&String> = data.axes.iter().filter(|name| *name != TRIAL).collect();
     let lines: Vec<&[TableRow]> = data
         .rows
@@ -63,7 +63,7 @@ pub fn write(data: &TableRows) -> Vec<u8> {
 }
 
 /// Decodes a file that [`is_trials`] accepts.
-pub fn read(path: &Path, bytes: &[u8]) -> Result<TableRows, ReportError> {
+pub(crate) fn read(path: &Path, bytes: &[u8]) -> Result<TableRows, ReportError> {
     let names = header(path, bytes)?;
     let columns: Vec<&str> = names.iter().map(String::as_str).collect();
     let metric = columns.iter().rposition(|name| *name == "metric");

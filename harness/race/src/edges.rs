@@ -8,9 +8,10 @@ use harness_core::claims::{
 use harness_core::manifest::Manifest;
 use harness_core::statistics::sorted;
 use harness_core::{Size, Value};
+use harness_formats::summaries::Summary;
 use harness_formats::trials::TRIALS;
 use harness_report::number::significant;
-use harness_report::{Report, fall_beyond_edge, list};
+use harness_report::{CostLine, Report, list};
 use kit_race::MAX_SCORE;
 use kit_race::names::{self, LINEAR, LOSS, SCORE, Scalar, step_size_rank};
 
@@ -272,6 +273,26 @@ fn gain(run: &ScoredRun, trials: &[Trial], parameter: &str, is_upper: bool) -> f
         fall_beyond_edge(&positions, &costs, is_upper)
     };
     fall.min(MAX_SCORE - run.score())
+}
+
+/// Returns how far a cost could fall beyond one edge of a grid; 0 unless the edge is the best value. The `positions` are
+/// the ascending logarithms of the grid's values, and each has one cost.
+fn fall_beyond_edge(positions: &[f64], costs: &[f64], upwards: bool) -> f64 {
+    let costs = costs.iter().map(|cost| Some(Summary::of_one(*cost)));
+    let line = CostLine {
+        positions,
+        costs: costs.collect(),
+    };
+    let edge = if upwards {
+        positions.len().saturating_sub(1)
+    } else {
+        0
+    };
+    if positions.len() > 1 && line.falls_to_edge(edge, upwards) {
+        line.gain(edge, upwards)
+    } else {
+        0.0
+    }
 }
 
 /// Returns whether a parameter is a step size: it has such a name, or its ascending values form a logarithmic scale.

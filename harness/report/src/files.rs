@@ -9,9 +9,10 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use crate::figure::is_drawing;
+use harness_core::stored_names::DERIVED_FIGURES;
 pub use harness_formats::Files;
 use harness_formats::error::ReportError;
-use harness_formats::{claims, csv, outcomes, summaries, trials};
+use harness_formats::{claims, csv, outcomes, summaries, tables};
 
 /// The folders of a report that hold generated files, relative to it.
 const FOLDERS: [&str; 5] = ["", "figures", "tables", "claims", "experiments"];
@@ -188,9 +189,6 @@ fn remove_generated(
     Ok(removed)
 }
 
-/// The figures that are drawn from a leaderboard's tables, and so have no CSV file of their own.
-const DERIVED_FIGURES: [&str; 3] = ["leaderboard", "leaderboard-profile", "leaderboard-tuning"];
-
 /// Returns whether a page outside a report's folder may be written: nothing is in its place, or a generated page.
 pub fn is_free_for_page(path: &Path) -> bool {
     path.symlink_metadata().is_err() || fs::read(path).is_ok_and(|page| page.starts_with(GENERATED))
@@ -208,7 +206,7 @@ fn is_ours(folder: &Path, subfolder: &str, name: &str) -> bool {
                 && (DERIVED_FIGURES.contains(&figure)
                     || summaries::is_figure(&read(&format!("{figure}.csv"))))
         }
-        ("tables", "csv") => summaries::is_table(&read(name)) || trials::is_trials(&read(name)),
+        ("tables", "csv") => tables::is_table(&read(name)),
         ("claims" | "experiments", "md") => read(name).starts_with(GENERATED),
         ("", "md") => name == EVIDENCE_PAGE && read(name).starts_with(GENERATED),
         ("claims", "svg") => {

@@ -84,4 +84,4 @@ pub use suspect::{SuspectRuns, find_suspects};
 pub use sweep::{Sweep, SweepTable, TunedAxes};
 pub use table::describe_metrics;
 pub use tally::{SeedsByPaper, Tally};
-pub use tuning::{fall_beyond_edge, tuned_values, tuning_warnings};
+pub use tuning::{CostLine, tuned_values, tuning_warnings};

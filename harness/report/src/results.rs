@@ -23,8 +23,7 @@ use crate::stability::{JudgedSeeds, OtherSeeds};
 use harness_formats::error::ReportError;
 use harness_formats::outcomes::CellRow;
 use harness_formats::summaries::{FigureRow, TableRow, TableRows};
-use harness_formats::trials::{self, TRIAL, TRIALS};
-use harness_formats::{outcomes, summaries};
+use harness_formats::{outcomes, summaries, tables};
 
 /// The data of a report. Pages and figures depend only on this and the manifest.
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -59,13 +58,7 @@ impl Report {
             files.insert(format!("figures/{stem}.csv"), bytes);
         }
         for (stem, table) in &self.tables {
-            let is_trials = stem == TRIALS && table.axes.last().is_some_and(|axis| axis == TRIAL);
-            let bytes = if is_trials {
-                trials::write(table)
-            } else {
-                summaries::write_table(table)
-            };
-            files.insert(format!("tables/{stem}.csv"), bytes);
+            files.insert(format!("tables/{stem}.csv"), tables::write(stem, table));
         }
         files
     }
@@ -116,7 +109,7 @@ impl Report {
             if let Some(stem) = name.strip_suffix(".csv")
                 && Self::is_for_verdicts(kind, stem)
             {
-                let table = read_file(&folder.join(&name), read_table)?;
+                let table = read_file(&folder.join(&name), tables::read)?;
                 report.tables.insert(stem.to_owned(), table);
             }
         }
@@ -132,17 +125,8 @@ impl Report {
             measurements: Self::read_measurements(folder)?,
             cells: read_file(&folder.join("cells.csv"), outcomes::read)?,
             figures: read_folder(&folder.join("figures"), summaries::read_figure)?,
-            tables: read_folder(&folder.join("tables"), read_table)?,
+            tables: read_folder(&folder.join("tables"), tables::read)?,
         })
-    }
-}
-
-/// Decodes a file of the folder `tables`.
-fn read_table(path: &Path, bytes: &[u8]) -> Result<TableRows, ReportError> {
-    if trials::is_trials(bytes) {
-        trials::read(path, bytes)
-    } else {
-        summaries::read_table(path, bytes)
     }
 }
 

@@ -10,6 +10,7 @@ use std::fs;
 use std::path::Path;
 
 use harness_core::RunTable;
+use harness_core::stored_names::PLUGIN_FRAMES;
 use harness_formats::error::ReportError;
 use harness_formats::frame::{FrameBuilder, RANGE, with_real_axes};
 use harness_formats::{claims, parquet};
@@ -24,22 +25,9 @@ use crate::{own_data, sweep, tuning};
 /// The frames of a run, by name.
 pub type Frames = BTreeMap<&'static str, DataFrame>;
 
-/// The name of every frame that a run of any kind can have. Only these are written and removed.
-const NAMES: [&str; 14] = [
-    "claims",
-    "parts",
-    "figures",
-    "tables",
-    "sweep",
-    "tuning",
-    "methods",
-    "means",
-    "tasks",
-    "ranks",
-    "profiles",
-    "leaderboard",
-    "problems",
-    "comparisons",
+/// The frames that a paper's run can have. Only these and the [`PLUGIN_FRAMES`] are written and removed.
+const NAMES: [&str; 7] = [
+    "claims", "parts", "figures", "tables", "sweep", "tuning", "methods",
 ];
 
 impl Results<'_> {
@@ -56,7 +44,7 @@ impl Results<'_> {
         let mut frames = self.run_frames(runs);
         kind.add_frames(self, runs, &mut frames);
 
-        for name in NAMES {
+        for name in NAMES.into_iter().chain(PLUGIN_FRAMES) {
             let path = folder.join(format!("{name}.parquet"));
             if let Some(frame) = frames.remove(name) {
                 let frame = with_real_axes(frame, &self.manifest.real_axes);

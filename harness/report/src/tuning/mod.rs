@@ -28,7 +28,7 @@ pub(crate) use self::check::Check;
 pub use self::check::tuning_warnings;
 pub(crate) use self::frame::frame;
 use self::label::{Label, Role};
-pub use self::reach::fall_beyond_edge;
+pub use self::reach::CostLine;
 use crate::results::Report;
 use crate::templates::code;
 

@@ -8,7 +8,7 @@ use harness_core::manifest::Domain;
 use harness_formats::summaries::Summary;
 
 use super::number;
-use super::reach::{Line, Scale, is_clearly_below};
+use super::reach::{CostLine, Scale, is_clearly_below};
 use super::suggest::Grid;
 
 /// The improvement of a metric that deserves a warning even if no claim reads it.
@@ -270,9 +270,9 @@ impl Section<'_> {
         positions: &'p [f64],
         scale: Scale,
         part: fn(&Candidate) -> Option<Summary>,
-    ) -> Line<'p> {
+    ) -> CostLine<'p> {
         let costs = |candidate: &&Candidate| Some(scale.costs(part(candidate)?));
-        Line {
+        CostLine {
             positions,
             costs: self.candidates.iter().map(costs).collect(),
         }
@@ -282,7 +282,7 @@ impl Section<'_> {
     ///
     /// The quantity is taken to improve in the direction in which it differs from the worse neighbour. If it keeps
     /// changing that way through the best candidate, it has no optimum there, and moves halfway to a neighbour.
-    fn other_value(&self, scores: &Line<'_>, upwards: bool, ranges: Ranges) -> Option<f64> {
+    fn other_value(&self, scores: &CostLine<'_>, upwards: bool, ranges: Ranges) -> Option<f64> {
         let centre = |index: usize| {
             let summary = self.candidates[index].value?;
             Some(summary.median).filter(|it| it.is_finite())

@@ -136,14 +136,15 @@ impl Trend {
 }
 
 /// The costs of the candidates along one axis.
-pub(super) struct Line<'a> {
+#[derive(Debug)]
+pub struct CostLine<'a> {
     /// Ascending, and logarithmic for a geometric grid.
-    pub(super) positions: &'a [f64],
+    pub positions: &'a [f64],
     /// `None` where the report has no result.
-    pub(super) costs: Vec<Option<Summary>>,
+    pub costs: Vec<Option<Summary>>,
 }
 
-impl Line<'_> {
+impl CostLine<'_> {
     /// Returns the index of a candidate's neighbour; `None` at the edge.
     pub(super) fn next(&self, index: usize, upwards: bool) -> Option<usize> {
         let next = index.checked_add_signed(if upwards { 1 } else { -1 })?;
@@ -196,7 +197,7 @@ impl Line<'_> {
 
     /// Returns whether a candidate lies at an edge, and is clearly better than all that are not close to it. Noise seldom
     /// gives that, unlike a lead over the neighbour alone.
-    pub(super) fn falls_to_edge(&self, index: usize, upwards: bool) -> bool {
+    pub fn falls_to_edge(&self, index: usize, upwards: bool) -> bool {
         let Some(own) = self.costs[index].filter(|_| self.next(index, upwards).is_none()) else {
             return false;
         };
@@ -211,7 +212,7 @@ impl Line<'_> {
     }
 
     /// Returns how far below a candidate the cost could fall on one side of it.
-    pub(super) fn gain(&self, index: usize, upwards: bool) -> f64 {
+    pub fn gain(&self, index: usize, upwards: bool) -> f64 {
         let own = self.trend(index, upwards);
         let Some(next) = self.next(index, upwards) else {
             return match own {
@@ -243,26 +244,6 @@ impl Line<'_> {
     }
 }
 
-/// Returns how far a cost could fall beyond one edge of a grid; 0 unless the edge is the best value. The `positions` are
-/// the ascending logarithms of the grid's values, and each has one cost.
-pub fn fall_beyond_edge(positions: &[f64], costs: &[f64], upwards: bool) -> f64 {
-    let costs = costs.iter().map(|cost| Some(Summary::of_one(*cost)));
-    let line = Line {
-        positions,
-        costs: costs.collect(),
-    };
-    let edge = if upwards {
-        positions.len().saturating_sub(1)
-    } else {
-        0
-    };
-    if positions.len() > 1 && line.falls_to_edge(edge, upwards) {
-        line.gain(edge, upwards)
-    } else {
-        0.0
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -270,7 +251,7 @@ mod tests {
     /// Returns the gains below and above one of some exact costs at unit distances.
     fn gains(costs: &[f64], index: usize) -> [f64; 2] {
         let positions: Vec<f64> = (0..costs.len()).map(|index| index as f64).collect();
-        let line = Line {
+        let line = CostLine {
             positions: &positions,
             costs: costs.iter().map(|it| Some(Summary::of_one(*it))).collect(),
         };
@@ -308,7 +289,7 @@ mod tests {
                 low: median - 1.0,
                 high: 2.0 * median + 1.0,
             });
-            let line = Line {
+            let line = CostLine {
                 positions: &[0.0, 1.0, 2.0],
                 costs: costs.map(Some).to_vec(),
             };

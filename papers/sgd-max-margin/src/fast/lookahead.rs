@@ -10,7 +10,9 @@
 )]
 
 use harness_numerics::fused::mul_add;
-use harness_numerics::kernels::inlined::{axpy, dot};
+use harness_numerics::kernels::inlined::axpy;
+
+use crate::fast::dot::dot;
 
 /// The largest dimension in which the shorter chain pays for the second dot product.
 pub(crate) const MAX_DIMENSION: usize = 64;

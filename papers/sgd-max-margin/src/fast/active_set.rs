@@ -7,9 +7,10 @@
 //! The experiments use [`separate`](crate::problems::separator::separate) instead, because their
 //! published results depend on its last bits.
 
-use harness_numerics::kernels::{axpy, dot, inlined, norm, squared_norm, vectorised_call};
+use harness_numerics::kernels::{axpy, norm, squared_norm, vectorised_call};
 
 use crate::extremes::max_or_nan;
+use crate::fast::dot::dot;
 use crate::fast::epoch::add_rows;
 use crate::fast::matrix::Matrix;
 use crate::problems::separator::{NoSeparator, TOLERANCE};
@@ -17,6 +18,8 @@ use crate::problems::separator::{NoSeparator, TOLERANCE};
 /// The error of the active rows' margins above which the weights are refined.
 const REFINEMENT_THRESHOLD: f64 = 1e-11;
 const MAX_REFINEMENTS: usize = 3;
+/// The number of active rows whose margins are checked in every step.
+const SAMPLED_ROWS: usize = 4;
 /// The largest error of the active rows' margins in a solution.
 const MAX_ERROR: f64 = 1e-7;
 /// The relative size below which a coefficient or a component is attributed to rounding errors.
@@ -80,15 +83,22 @@ impl ActiveSet {
     /// # Errors
     /// If no hyperplane through the origin separates the rows, or rounding prevents a decision.
     pub fn step(&mut self, rows: Matrix<'_>) -> Result<bool, NoSeparator> {
-        let error = self.refine(rows);
-        let limit = 1.0 - TOLERANCE - 2.0 * error;
+        // Checking all active rows costs a quarter of a step, so it waits for the next scan if it can.
+        let is_checked = self.shows_rounding_errors(rows);
+        let mut error = REFINEMENT_THRESHOLD;
+        if is_checked {
+            error = self.refine(rows);
+        }
         let mut worst = None;
         if self.steps_until_scan > 0 {
-            worst = self.most_violated(rows, limit);
+            worst = self.most_violated(rows, error);
         }
         if worst.is_none() {
+            if !is_checked {
+                error = self.refine(rows);
+            }
             self.scan(rows);
-            worst = self.most_violated(rows, limit);
+            worst = self.most_violated(rows, error);
         }
 
         match worst {
@@ -117,13 +127,25 @@ impl ActiveSet {
         self.steps_until_scan = rows.count().div_ceil(size).max(1);
     }
 
-    /// Returns the working row with the smallest margin, if that is below `limit`.
-    fn most_violated(&self, rows: Matrix<'_>, limit: f64) -> Option<usize> {
+    /// Returns the working row with the smallest margin, if that is below 1 by more than the active
+    /// rows' `error` explains.
+    fn most_violated(&self, rows: Matrix<'_>, error: f64) -> Option<usize> {
+        let limit = 1.0 - TOLERANCE - 2.0 * error;
         let margins = rows.margins_of(&self.working, &self.weights);
         let pairs = margins.into_iter().zip(&self.working);
         let violated = pairs.filter(|(margin, _)| *margin < limit);
         let worst = violated.min_by(|a, b| a.0.total_cmp(&b.0));
         worst.map(|(_, index)| *index)
+    }
+
+    /// Returns whether one of the last few active rows has left the margin.
+    fn shows_rounding_errors(&self, rows: Matrix<'_>) -> bool {
+        let sample = &self.active[self.active.len().saturating_sub(SAMPLED_ROWS)..];
+        let is_accurate = |margin: &f64| (1.0 - margin).abs() <= REFINEMENT_THRESHOLD;
+        !rows
+            .margins_of(sample, &self.weights)
+            .iter()
+            .all(is_accurate)
     }
 
     /// Corrects w for the rounding errors that the active rows' margins show, and returns the largest
@@ -216,7 +238,7 @@ impl ActiveSet {
                 {
                     let corrections = &mut [0.0; BLOCK][..block.len()];
                     for (at, correction) in corrections.iter_mut().enumerate() {
-                        *correction = -inlined::dot(&block[at], vector);
+                        *correction = -dot(&block[at], vector);
                         coordinates[at] -= *correction;
                         squares += *correction * *correction;
                     }

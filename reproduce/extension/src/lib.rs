@@ -11,7 +11,7 @@ mod top_k;
 #[pyo3::pymodule(name = "_kernels")]
 mod kernels {
     #[pymodule_export]
-    use super::margin::{ActiveSet, CoordinateDescent, sgd};
+    use super::margin::{ActiveSet, CoordinateDescent, sgd, smallest_margins};
     #[pymodule_export]
     use super::top_k::{InPlaceTopK, select};
 }

@@ -73,6 +73,18 @@ pub(crate) fn sgd(
     Ok(())
 }
 
+/// Returns the smallest margin of each row of `path`.
+#[pyfunction]
+pub(crate) fn smallest_margins<'py>(
+    py: Python<'py>,
+    rows: Rows<'_>,
+    path: PyReadonlyArray2<'_, f64>,
+) -> PyResult<Bound<'py, PyArray1<f64>>> {
+    let (rows, path) = (matrix(&rows)?, path.as_slice()?);
+    let margins = py.detach(|| rows.smallest_margins(path));
+    Ok(PyArray1::from_vec(py, margins))
+}
+
 /// The dual active-set method for the hard margin.
 #[pyclass]
 pub(crate) struct ActiveSet {
@@ -121,6 +133,7 @@ impl ActiveSet {
 #[pyclass]
 pub(crate) struct CoordinateDescent {
     solver: coordinate_descent::CoordinateDescent,
+    /// The work so far, in passes over all rows.
     #[pyo3(get)]
     passes: usize,
 }
@@ -137,8 +150,8 @@ impl CoordinateDescent {
     fn advance(&mut self, py: Python<'_>, rows: Rows<'_>, max_passes: usize) -> PyResult<bool> {
         let rows = matrix(&rows)?;
         let outcome = run_slice(py, || {
-            self.passes += 1;
             let is_optimal = self.solver.pass(rows);
+            self.passes = self.solver.visits() / rows.count();
             (is_optimal || self.passes >= max_passes).then_some(is_optimal)
         });
         Ok(outcome == Some(true))

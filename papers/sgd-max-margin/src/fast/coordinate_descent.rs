@@ -16,6 +16,9 @@ use crate::problems::separator::TOLERANCE;
 const REDUCTION: f64 = 0.1;
 /// A factor on each step. Any value below 2 converges, and this one saves a third of the passes on texts.
 const RELAXATION: f64 = 1.6;
+/// A support vector leaves the working set when its violation is below this fraction of the target. On texts,
+/// most violations vanish long before those of a few short rows that nearly depend on each other.
+const SETTLED: f64 = 0.2;
 
 /// The state of the solver.
 #[derive(Clone, Debug)]
@@ -24,12 +27,16 @@ pub struct CoordinateDescent {
     multipliers: Vec<f64>,
     /// 1/‖xₙ‖², the step size that puts a row on the margin.
     step_sizes: Vec<f64>,
-    /// The rows of the next pass. It leaves out those that were far beyond the margin.
+    /// The rows of the next pass. It leaves out those that were far beyond the margin, or settled on it.
     working: Vec<u32>,
     /// The largest violation of an optimality condition in the last pass.
     violation: f64,
     /// The violation at which the working set is renewed.
     target: f64,
+    /// The largest violation among all rows when the working set was last renewed.
+    overall_violation: f64,
+    /// The number of margins computed so far.
+    visits: usize,
     rng: ChaCha8Rng,
 }
 
@@ -44,6 +51,8 @@ impl CoordinateDescent {
             working: (0..rows.count() as u32).collect(),
             violation: f64::INFINITY,
             target: 1.0,
+            overall_violation: f64::INFINITY,
+            visits: 0,
             rng: ChaCha8Rng::seed_from_u64(0),
         }
     }
@@ -58,14 +67,21 @@ impl CoordinateDescent {
         &self.multipliers
     }
 
-    /// Returns the largest violation of an optimality condition in the last pass, in units of the margin.
+    /// Returns the largest violation of an optimality condition when all rows were last checked, in units
+    /// of the margin.
     pub const fn violation(&self) -> f64 {
-        self.violation
+        self.overall_violation
+    }
+
+    /// Returns the number of rows visited so far, which measures the work. It grows in every pass.
+    pub const fn visits(&self) -> usize {
+        self.visits
     }
 
     /// Takes a step on each working row, in random order. Returns whether the weights are optimal.
     pub fn pass(&mut self, rows: Matrix<'_>) -> bool {
         shuffle(&mut self.rng, &mut self.working);
+        self.visits += self.working.len().max(1);
         let (mut kept, mut violation) = (0, 0.0);
         for position in 0..self.working.len() {
             if rows.exceeds_cache()
@@ -81,6 +97,9 @@ impl CoordinateDescent {
                 let new = (alpha - RELAXATION * slack * self.step_sizes[index]).max(0.0);
                 row.add_to(new - alpha, &mut self.weights);
                 self.multipliers[index] = new;
+                if slack.abs() < SETTLED * self.target {
+                    continue;
+                }
             } else if slack > self.violation {
                 continue;
             }
@@ -103,6 +122,8 @@ impl CoordinateDescent {
                 self.working.push(index as u32);
             }
         }
+        self.visits += rows.count();
+        self.overall_violation = violation;
         self.target = (REDUCTION * violation).max(TOLERANCE / 2.0);
         violation <= TOLERANCE
     }

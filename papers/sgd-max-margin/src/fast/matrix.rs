@@ -7,6 +7,8 @@
 
 use harness_numerics::kernels::{inlined, prefetch, vectorised_call};
 
+use crate::extremes::min_or_nan;
+use crate::fast::dot::dot;
 use crate::fast::epoch::full_epoch;
 use crate::problems::losses::{Loss, with_pull};
 
@@ -103,6 +105,49 @@ impl<'a> Matrix<'a> {
         margins
     }
 
+    /// Returns the smallest margin minₙ w·xₙ for each row w of the row-major `path`, or NaN if a margin is NaN.
+    pub fn smallest_margins(self, path: &[f64]) -> Vec<f64> {
+        /// The number of weight vectors that share one pass over sparse rows.
+        const LANES: usize = 4;
+        let dimension = self.dimension();
+        let mut smallest = Vec::new();
+        if matches!(self, Self::Sparse { .. }) {
+            let mut interleaved = Vec::new();
+            for block in path.chunks_exact(LANES * dimension) {
+                let [a, b, c, d] = [0, 1, 2, 3].map(|at| &block[at * dimension..][..dimension]);
+                let columns = a.iter().zip(b).zip(c.iter().zip(d));
+                interleaved.clear();
+                interleaved.extend(columns.map(|((a, b), (c, d))| [*a, *b, *c, *d]));
+                smallest.extend(self.smallest_sparse_margins::<LANES>(&interleaved));
+            }
+        }
+        for weights in path.chunks_exact(dimension).skip(smallest.len()) {
+            let margins = self.margins(weights).into_iter();
+            smallest.push(margins.fold(f64::INFINITY, min_or_nan));
+        }
+        smallest
+    }
+
+    /// Returns the smallest margin of each of `N` interleaved weight vectors. The matrix must be sparse.
+    fn smallest_sparse_margins<const N: usize>(self, weights: &[[f64; N]]) -> [f64; N] {
+        vectorised_call(
+            #[inline(always)]
+            || {
+                let mut smallest = [f64::INFINITY; N];
+                for index in 0..self.count() {
+                    let (row, mut margins) = (self.row(index), [0.0; N]);
+                    for (column, x) in row.columns.unwrap_or_default().iter().zip(row.values) {
+                        inlined::axpy(*x, &weights[*column as usize], &mut margins);
+                    }
+                    for (smallest, margin) in smallest.iter_mut().zip(margins) {
+                        *smallest = min_or_nan(*smallest, margin);
+                    }
+                }
+                smallest
+            },
+        )
+    }
+
     /// Returns the margins of the given rows.
     pub(crate) fn margins_of(self, indices: &[usize], weights: &[f64]) -> Vec<f64> {
         let mut margins = vec![0.0; indices.len()];
@@ -165,27 +210,31 @@ impl<'a> Matrix<'a> {
             Self::Dense { values, .. } => full_epoch(values, loss, step, batch, order, w),
             Self::Sparse { .. } => with_pull!(loss, pull => vectorised_call(
                 #[inline(always)]
-                || self.sparse_steps(pull, step, batch, order, w),
+                // A constant length lets the compiler keep a single increment in a register.
+                || match batch {
+                    1 => self.sparse_steps(pull, step, &mut [0.0], order, w),
+                    _ => self.sparse_steps(pull, step, &mut vec![0.0; batch], order, w),
+                },
             )),
         }
     }
 
+    /// Takes a step for each batch of as many rows as `increments` has entries.
     #[inline(always)]
     fn sparse_steps(
         self,
         pull: impl Fn(f64) -> f64,
         step: f64,
-        batch: usize,
+        increments: &mut [f64],
         order: &[u32],
         weights: &mut [f64],
     ) {
-        let mut increments = vec![0.0; batch];
         let ahead = order.get(Row::PREFETCH_DISTANCE..);
         let mut ahead = ahead
             .filter(|_| self.exceeds_cache())
             .unwrap_or_default()
             .iter();
-        for indices in order.chunks(batch) {
+        for indices in order.chunks(increments.len()) {
             for (increment, index) in increments.iter_mut().zip(indices) {
                 if let Some(next) = ahead.next() {
                     self.row(*next as usize).prefetch();
@@ -207,7 +256,7 @@ impl Row<'_> {
     #[inline(always)]
     pub(crate) fn dot(self, weights: &[f64]) -> f64 {
         let Some(columns) = self.columns else {
-            return inlined::dot(self.values, weights);
+            return dot(self.values, weights);
         };
         // Two sums that take turns halve the chain of dependent additions.
         let (mut even, mut odd) = (0.0, 0.0);

@@ -112,7 +112,7 @@ fn coordinate_descent_agrees_with_non_negative_least_squares() {
     let expected = separate(&rows).expect("separable");
     in_both_forms(&rows, |matrix| {
         let mut solver = CoordinateDescent::new(matrix);
-        assert!((0..1000).any(|_| solver.pass(matrix)));
+        assert!((0..3000).any(|_| solver.pass(matrix)));
         assert!(vectors_close(solver.weights(), &expected.weights, 1e-8));
     });
 }
@@ -125,6 +125,31 @@ fn coordinate_descent_never_accepts_inseparable_rows() {
         in_both_forms(&rows, |matrix| {
             let mut solver = CoordinateDescent::new(matrix);
             assert!(!(0..300).any(|_| solver.pass(matrix)));
+        });
+    }
+}
+
+#[test]
+fn the_smallest_margins_agree_with_the_naive_loop() {
+    let rows = gaussian(30, 13, 0.3, false);
+    for count in [0, 3, 4, 10] {
+        let mut path = gaussian(count, 13, 1.0, false);
+        let smallest = |w| rows.margins(w).into_iter().fold(f64::INFINITY, f64::min);
+        let expected: Vec<f64> = path.each().map(smallest).collect();
+        in_both_forms(&rows, |matrix| {
+            let found = matrix.smallest_margins(&path.values);
+            assert_eq!(found.len(), count);
+            assert!(
+                found
+                    .iter()
+                    .zip(&expected)
+                    .all(|(a, b)| close(*a, *b, 1e-12))
+            );
+        });
+        path.values.fill(f64::NAN);
+        in_both_forms(&rows, |matrix| {
+            let found = matrix.smallest_margins(&path.values);
+            assert!(found.iter().all(|margin| margin.is_nan()));
         });
     }
 }

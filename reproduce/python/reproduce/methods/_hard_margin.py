@@ -15,8 +15,8 @@ from ._signed_rows import MAX_SMALL_SIDE, SignedRows
 from ._sparse_newton import SUSPECTS, augmented_lagrangian, has_contradiction
 
 MAX_PIVOTS = 30
-# Coordinate descent gives way to Newton steps unless it gains a digit in this many passes, on average.
-PASSES_PER_DIGIT = 250
+# Coordinate descent gives way to Newton steps unless it gains a digit in this many passes over all rows, on average.
+PASSES_PER_DIGIT = 120
 MAX_DIGITS = 10
 # The dense solver needs seconds for more rows and columns than this.
 MAX_QUICK_SIDE = 1000
@@ -97,7 +97,7 @@ def _coordinate_descent(rows: SignedRows) -> Separator | None:
         while not solver.advance(rows.arrays, digits * PASSES_PER_DIGIT):
             progress.advance(solver.passes - progress.count)
             if solver.passes >= digits * PASSES_PER_DIGIT:
-                if digits > MAX_DIGITS or not solver.violation() <= 10.0**-digits:
+                if digits > MAX_DIGITS or not solver.violation() < 10.0 ** (1 - digits):
                     return None
                 digits += 1
     return Separator(solver.weights(), np.flatnonzero(solver.multipliers()))

@@ -10,6 +10,7 @@ import numpy as np
 
 from .._program import InputError, StrPath
 from ._checks import Array, check_integer, check_positive, finite_array, warn
+from ._extension import kernels
 from ._hard_margin import separate
 from ._logistic_sgd import sgd, slices
 from ._plots import new_figure
@@ -100,7 +101,7 @@ def max_margin(
             "pass fewer epochs"
         )
     weights, support = separate(rows, intercept)
-    margin, sigma = 1 / float(np.linalg.norm(weights)), rows.spectral_norm()
+    margin, sigma = 1 / math.sqrt(weights @ weights), rows.spectral_norm()
     direction, smoothness, batches = margin * weights, sigma**2 / 4, math.ceil(count / batch)
 
     if iterates is None:
@@ -114,7 +115,7 @@ def max_margin(
     with show_progress("max_margin", "epochs" if iterates is None else "iterates", len(path)) as progress:
         for part in parts:
             span = slice(progress.count, progress.count + len(part))
-            angles[span], margins[span] = _measure(part, rows.matrix, direction)
+            angles[span], margins[span] = _measure(part, rows, direction)
             progress.advance(len(part))
     if iterates is None and epochs and not margins[-1] > 0:
         wrong = count - np.count_nonzero(rows.matrix @ path[-1] > 0)
@@ -136,19 +137,17 @@ def max_margin(
     )
 
 
-def _measure(path: Array, rows: Any, direction: Array) -> tuple[Array, Array]:
+def _measure(path: Array, rows: SignedRows, direction: Array) -> tuple[Array, Array]:
     """Returns each iterate's angle and margin, or NaN for a zero iterate."""
-    norms = np.sqrt(np.einsum("ij,ij->i", path, path))
+    norms = np.sqrt(path[:, None] @ path[:, :, None]).ravel()
     norms[norms == 0] = np.nan
     angles = np.arccos(np.clip(path @ direction / norms, -1, 1))
     # The arc cosine is inaccurate near 0 and π.
     for t in np.flatnonzero(np.sin(angles) < 1e-3):
         unit = path[t] / norms[t]
         angles[t] = 2 * math.atan2(np.linalg.norm(unit - direction), np.linalg.norm(unit + direction))
-    if isinstance(rows, np.ndarray):
-        return angles, (path @ rows.T).min(axis=1) / norms
-    # A sparse product with all iterates at once would first transpose them.
-    return angles, np.array([(rows @ w).min() for w in path]) / norms
+    smallest = kernels.smallest_margins(rows.arrays, path) if rows.is_sparse else (path @ rows.matrix.T).min(axis=1)
+    return angles, smallest / norms
 
 
 def _read_iterates(iterates: Any, dimension: int) -> Array:

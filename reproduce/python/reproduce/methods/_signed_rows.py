@@ -79,9 +79,7 @@ class SignedRows:
     def spectral_norm(self) -> float:
         """Returns the largest singular value."""
         if self.is_sparse and min(self.matrix.shape) > MAX_SMALL_SIDE:
-            svds = require("scipy.sparse.linalg", "a sparse X").svds
-            start = np.random.default_rng(0).normal(size=min(self.matrix.shape))
-            return float(svds(self.matrix, k=1, v0=start, return_singular_vectors=False)[0])
+            return _sparse_spectral_norm(self.matrix if self.is_wide else self.matrix.T)
         gram = self.gram if self.is_wide else dense(self.matrix.T @ self.matrix)
         return math.sqrt(np.linalg.eigvalsh(np.asarray(gram))[-1])
 
@@ -100,6 +98,16 @@ def without_empty_columns(matrix: Any) -> tuple[Any, Array]:
     return type(matrix)((matrix.data, indices[matrix.indices], matrix.indptr), (matrix.shape[0], len(columns))), columns
 
 
+def _sparse_spectral_norm(wide: Any) -> float:
+    linalg, tall, size = require("scipy.sparse.linalg", "a sparse X"), wide.T, wide.shape[0]
+    # ARPACK's tolerance is relative only for eigenvalues that are not tiny.
+    scale = float(wide.data @ wide.data)
+    gram = linalg.LinearOperator((size, size), lambda v: wide @ (tall @ v) / scale, dtype=float)
+    start = np.random.default_rng(0).normal(size=size)
+    # The eigenvalue's error is about the square of the tolerance. Texts need fewer than ARPACK's default 20 vectors.
+    return math.sqrt(scale * linalg.eigsh(gram, 1, v0=start, ncv=12, tol=1e-9, return_eigenvectors=False)[0])
+
+
 def _is_better_sparse(X: Array) -> bool:
     is_mostly_zero = min(X.shape) > MAX_SMALL_SIDE and np.count_nonzero(X) < MAX_SPARSE_DENSITY * X.size
     return bool(is_mostly_zero and importlib.util.find_spec("scipy"))
@@ -109,6 +117,8 @@ def _signs(y: Any, count: int) -> Array:
     labels = np.asarray(y)
     if labels.shape not in ((count,), (count, 1)):
         raise InputError(f"y has shape {labels.shape}; expected one label for each of the {count} rows of X")
+    if labels.dtype.kind == "b" and 0 < np.count_nonzero(labels) < count:
+        return np.where(labels.ravel(), 1.0, -1.0)
     if labels.dtype.kind == "f":
         finite_array("y", labels)
     try:

@@ -158,6 +158,24 @@ def test_the_dense_solver_takes_over_with_a_warning(monkeypatch):
     np.testing.assert_allclose(result.direction, expected.direction, rtol=0, atol=1e-7)
 
 
+@pytest.mark.parametrize("scale", [1e-30, 1, 1e30])
+@pytest.mark.parametrize("shape", [(300, 500), (500, 300)])
+def test_the_spectral_norm_of_a_sparse_matrix(shape, scale):
+    X = sparse.random(*shape, 0.02, "csr", random_state=0)
+    X.data -= 0.5  # No singular value then stands out.
+    norm = _signed_rows.SignedRows(scale * X).spectral_norm()
+    assert norm / scale == pytest.approx(np.linalg.norm(X.toarray(), 2), rel=1e-12)
+
+
+@pytest.mark.parametrize("count", [1, 4, 11])
+def test_the_margins_of_your_own_iterates_on_sparse_rows(count):
+    X, y = short_texts(100)
+    X = sparse.hstack([X, np.ones((len(y), 1))])
+    iterates = np.asfortranarray(np.random.default_rng(0).normal(size=(count, X.shape[1])))
+    expected = (y[:, None] * (X @ iterates.T)).min(axis=0) / np.linalg.norm(iterates, axis=1)
+    np.testing.assert_allclose(max_margin(X, y, iterates).margins, expected, rtol=1e-12)
+
+
 def test_a_sparse_data_frame():
     frame = pd.DataFrame([[2.0, 0], [0, -2]]).astype(pd.SparseDtype(float, 0))
     assert max_margin(frame, [1, 0], epochs=1).margin == pytest.approx(np.sqrt(2))
@@ -246,6 +264,7 @@ def test_an_intercept():
         (([["a"], ["b"]], [0, 1]), "X must be an array of real numbers"),
         (([1, -1], [0, 1]), "X has shape"),
         (([[1], [-1]], [0, 1, 1]), "each of the 2 rows"),
+        ((np.eye(2), [True, True]), "2 classes in y, found 1"),
         ((np.eye(3), [0, 1, 2]), "2 classes in y, found 3"),
         ((np.eye(2), [0, 1], np.eye(3)), r"iterates has shape \(3, 3\); expected \(any, 2\)"),
     ],

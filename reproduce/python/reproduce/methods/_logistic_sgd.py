@@ -14,11 +14,15 @@ from ._signed_rows import SignedRows
 SLICE_ENTRIES = 2**24
 # Its orders and iterates have about this many, so that they stay in the cache.
 SLICE_OUTPUTS = 2**18
+# The kernel for sparse margins is fastest on a multiple of this many iterates.
+MARGIN_LANES = 4
 
 
 def slices(rows: SignedRows, path: Array) -> Iterator[Array]:
     """Splits a path of iterates into views that are quick to compute and to measure."""
     size = max(1, min(SLICE_ENTRIES // max(rows.matrix.size, 1), SLICE_OUTPUTS // sum(rows.matrix.shape)))
+    if size > MARGIN_LANES:
+        size -= size % MARGIN_LANES
     return (path[start : start + size] for start in range(0, len(path), size))
 
 

@@ -158,8 +158,11 @@ pub mod inlined {
     /// Adds the remainder elements to the partial sums of a [`dot`] and reduces them.
     #[inline(always)]
     fn finish(mut sums: [f64; LANES], x_rest: &[f64], y_rest: &[f64]) -> f64 {
-        for (sum, (x, y)) in sums.iter_mut().zip(x_rest.iter().zip(y_rest)) {
-            *sum += x * y;
+        // A loop of fixed length keeps the sums in registers. Reloading them would take longer than a short product.
+        for (lane, sum) in sums.iter_mut().enumerate() {
+            if let (Some(x), Some(y)) = (x_rest.get(lane), y_rest.get(lane)) {
+                *sum += x * y;
+            }
         }
         ((sums[0] + sums[1]) + (sums[2] + sums[3])) + ((sums[4] + sums[5]) + (sums[6] + sums[7]))
     }

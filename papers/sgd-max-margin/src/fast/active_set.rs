@@ -7,10 +7,9 @@
 //! The experiments use [`separate`](crate::problems::separator::separate) instead, because their
 //! published results depend on its last bits.
 
-use harness_numerics::kernels::{axpy, norm, squared_norm, vectorised_call};
+use harness_numerics::kernels::{axpy, dot, inlined, norm, squared_norm, vectorised_call};
 
 use crate::extremes::max_or_nan;
-use crate::fast::dot::dot;
 use crate::fast::epoch::add_rows;
 use crate::fast::matrix::Matrix;
 use crate::problems::separator::{NoSeparator, TOLERANCE};
@@ -238,7 +237,7 @@ impl ActiveSet {
                 {
                     let corrections = &mut [0.0; BLOCK][..block.len()];
                     for (at, correction) in corrections.iter_mut().enumerate() {
-                        *correction = -dot(&block[at], vector);
+                        *correction = -inlined::dot(&block[at], vector);
                         coordinates[at] -= *correction;
                         squares += *correction * *correction;
                     }

@@ -10,9 +10,7 @@
 )]
 
 use harness_numerics::fused::mul_add;
-use harness_numerics::kernels::inlined::axpy;
-
-use crate::fast::dot::dot;
+use harness_numerics::kernels::inlined::{axpy, dot};
 
 /// The largest dimension in which the shorter chain pays for the second dot product.
 pub(crate) const MAX_DIMENSION: usize = 64;

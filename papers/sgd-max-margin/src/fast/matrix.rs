@@ -8,7 +8,6 @@
 use harness_numerics::kernels::{inlined, prefetch, vectorised_call};
 
 use crate::extremes::min_or_nan;
-use crate::fast::dot::dot;
 use crate::fast::epoch::full_epoch;
 use crate::problems::losses::{Loss, with_pull};
 
@@ -256,7 +255,7 @@ impl Row<'_> {
     #[inline(always)]
     pub(crate) fn dot(self, weights: &[f64]) -> f64 {
         let Some(columns) = self.columns else {
-            return dot(self.values, weights);
+            return inlined::dot(self.values, weights);
         };
         // Two sums that take turns halve the chain of dependent additions.
         let (mut even, mut odd) = (0.0, 0.0);

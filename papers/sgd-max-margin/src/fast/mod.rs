@@ -3,7 +3,6 @@
 pub mod active_set;
 pub mod coordinate_descent;
 pub mod descent;
-mod dot;
 pub mod epoch;
 pub(crate) mod library;
 mod lookahead;

@@ -97,10 +97,11 @@ pub mod plugin {
     pub use crate::records::privacy::output::replace_failures;
     pub use crate::request::axis_options::AxisSet;
     pub use crate::staleness::is_report_stale;
+    pub use crate::staleness::record::has_record;
     pub use crate::staleness::smoke::has_result;
     pub use crate::variant::tables_folder;
     pub use crate::workspace::plugin::{
-        Entries, EntryInputs, EntrySupport, ExternalRuns, Hooks, OpenedSource, PairCheck, Plugin,
-        ShippedResults,
+        CheckManifest, Entries, EntryInputs, EntrySupport, ExternalRuns, FurtherCells, Hooks,
+        OpenedSource, PairCheck, Plugin, ShippedResults,
     };
 }

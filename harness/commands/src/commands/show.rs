@@ -5,7 +5,7 @@ use std::path::Path;
 use anyhow::Result;
 use harness_core::manifest::{ExperimentSpec, Manifest};
 use harness_core::seeds::{ROOT_SEED, Streams};
-use harness_core::{Axes, Cell, Size, Value, grid};
+use harness_core::{Axes, Cell, Size, grid};
 use harness_project::axes::allowed_on;
 use harness_project::cache::stored;
 use harness_project::text::count;

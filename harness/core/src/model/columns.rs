@@ -41,16 +41,16 @@ pub trait Columns: Debug + Sync {
 
 /// The axes and metrics of a paper, which have only the manifest's names.
 #[derive(Debug)]
-pub(crate) struct Declared;
+pub(crate) struct PaperColumns;
 
-impl Columns for Declared {}
+impl Columns for PaperColumns {}
 
 impl Manifest {
     /// Returns the columns of its plug-in's table, or those of a paper.
     pub fn columns(&self) -> &dyn Columns {
         match self.table.as_deref() {
             Some(table) => table,
-            None => &Declared,
+            None => &PaperColumns,
         }
     }
 }

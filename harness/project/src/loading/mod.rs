@@ -199,7 +199,7 @@ impl Project {
         ))
     }
 
-    /// Validates a paper's manifest, and completes it with the runs of its imported table if it has one.
+    /// Validates a paper's manifest, and lets its plug-in revise it.
     pub(crate) fn check_manifest(
         &self,
         paper: &Paper,
@@ -208,26 +208,14 @@ impl Project {
         let file = self.manifest_name(paper.slug);
         let plugins = &self.tables();
         let options = Options { plugins, ..options };
-        let check = |options| {
+        let check = |options: Options<'_>| {
             manifest::check(paper, &file, options).map_err(|problems| problems.to_string())
         };
         let manifest = check(options)?;
-        if !manifest.has_imported_runs() || options.datasets.is_none() {
-            return Ok(manifest);
+        match self.plugin(&manifest) {
+            Some(plugin) => plugin.revise(self, manifest, options, &check),
+            None => Ok(manifest),
         }
-        let Some(program) = self.papers.program(paper.slug) else {
-            return Ok(manifest);
-        };
-
-        program.facts()?;
-        let imported = program
-            .imported()
-            .ok_or("[study] has changed; open the project again")?;
-        check(Options {
-            imported: Some(imported),
-            set: &[],
-            ..options
-        })
     }
 
     /// Returns the text with the static lifetime that [`Paper`] requires.

@@ -137,9 +137,7 @@ pub(crate) fn expected_cells(
     measurements: &[Measurement],
 ) -> Vec<Cell> {
     let mut cells = grid::cells(manifest, size);
-    if manifest.runs_script() {
-        cells.extend(manifest.audit().confirmations(manifest, size, measurements));
-    }
+    cells.extend(manifest.audit().confirmations(manifest, size, measurements));
     cells.sort();
     cells
 }

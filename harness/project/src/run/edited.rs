@@ -34,7 +34,8 @@ pub(crate) fn add_to_page(
     }
     // A run with its own claims is not compared with the paper's report.
     if request.own_command().is_none() {
-        if notes.is_empty() {
+        // An imported table is an input, and not code.
+        if notes.is_empty() && !inputs.code.is_empty() {
             notes.extend(other_sources(project, slug, request.size));
         }
         notes.extend(other_inputs(project, slug, request.size, inputs, folder));
@@ -55,14 +56,6 @@ pub(crate) fn add_to_page(
 }
 
 fn other_sources(project: &Project, slug: &str, size: Size) -> Option<String> {
-    if project
-        .papers
-        .program(slug)
-        .is_some_and(|program| program.imported().is_some())
-    {
-        return None;
-    }
-
     let mut sizes = [Size::Paper, size].into_iter();
     let reference =
         sizes.find_map(|size| provenance(project, &project.reports(size).join(slug)))?;

@@ -43,6 +43,8 @@ pub struct Selected {
     pub cells: Vec<Cell>,
     /// Whether the axes, cases, experiments or claims differ from the paper's own.
     pub is_changed: bool,
+    /// Whether its plug-in has added cells, which it does only once.
+    pub(crate) has_further_cells: bool,
 }
 
 /// The cells that a request selects.
@@ -81,20 +83,27 @@ impl Selected {
         has_next
     }
 
-    /// Fills [`Self::cells`] with the grid and the runs that confirm a script's tuned settings. Returns the number of
-    /// the latter.
-    pub(crate) fn add_confirmations(&mut self, request: &ParsedRequest, runs: &RunTable) -> usize {
-        let manifest = &self.manifest;
-        if !manifest.runs_script() {
-            return 0;
+    /// Fills [`Self::cells`] with a larger selection, if these results call for one: the next look of a sequential run, or
+    /// a plug-in's further cells. Returns the message that announces it.
+    pub(crate) fn grow(
+        &mut self,
+        project: &Project,
+        request: &ParsedRequest,
+        runs: &RunTable,
+    ) -> Option<String> {
+        if request.until_decided {
+            let has_next = self.next_look(project, request, runs);
+            return has_next.then(|| "doubling the replicates of inconclusive claims".to_owned());
         }
 
-        let rows = claims::measure(manifest, self.paper.checks, request.size, runs);
-        let audit = self.manifest.audit();
-        let further = audit.confirmations(&self.manifest, request.size, &rows);
+        let plugin = project
+            .plugin(&self.manifest)
+            .filter(|_| !self.has_further_cells)?;
+        let further = plugin.further_cells(&self.paper, &self.manifest, request.size, runs)?;
         self.cells = cells(&self.manifest, request);
-        self.cells.extend(further.iter().cloned());
-        further.len()
+        self.cells.extend(further.cells);
+        self.has_further_cells = true;
+        Some(further.notice)
     }
 
     /// Selects the cells of every look that could be run.
@@ -387,6 +396,7 @@ fn filter(
         evidence,
         cells,
         is_changed,
+        has_further_cells: false,
     })
 }
 

@@ -16,7 +16,7 @@ use super::change::{Change, is_stale};
 use super::compare::differing_values;
 use super::definition::Definition;
 use super::local::LocalRecord;
-use super::record::{Record, RecordFile};
+use super::record::Record;
 use crate::execution::read;
 use crate::records::committed::{committed_folder, reported_work};
 use crate::records::file_state::FileDigests;
@@ -45,8 +45,10 @@ pub(super) fn add_changes(
         size,
         report,
     };
-    if paper.manifest.has_imported_runs() {
-        changes.extend(own.of_table()?);
+    if let Some(plugin) = project.plugin(&paper.manifest)
+        && let Some(fresh) = plugin.measure_again(project, paper, size)?
+    {
+        changes.extend(own.other_results(fresh));
         return Ok(());
     }
 
@@ -135,21 +137,6 @@ impl OwnReport<'_> {
             remove_texts(&mut fresh);
         }
         self.other_results(fresh)
-    }
-
-    /// Measures a study's table again.
-    fn of_table(self) -> Result<Option<Change>> {
-        let project = self.project;
-        let engine = project.engine(project.store(), project.datasets())?;
-        let plan = engine.plan([reported_work(project, self.paper, self.size)?])?;
-        let mut fresh = self.measure(&read(project, &engine, &plan)?);
-
-        // An earlier release may have written the report, with other tables and figures.
-        if RecordFile::read(&self.folder())?.is_none() {
-            fresh.tables.clear();
-            fresh.figures.clear();
-        }
-        Ok(self.other_results(fresh))
     }
 
     /// Like [`other_numbers`], but if the estimates are the same, ignores wording and new kinds of audit rows.

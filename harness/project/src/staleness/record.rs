@@ -187,3 +187,8 @@ impl RecordFile {
         Ok(())
     }
 }
+
+/// Returns whether the report in a folder has a [`RecordFile`] that describes its data. Those of early releases have none.
+pub fn has_record(folder: &Path) -> Result<bool> {
+    Ok(RecordFile::read(folder)?.is_some())
+}

@@ -1,11 +1,11 @@
 //! Finds the plug-in of a paper, and the papers whose plug-in the program lacks.
 
 use std::any::Any;
+use std::sync::Arc;
 
 use anyhow::Result;
 use harness_core::manifest::{self, Manifest, plugin_table};
-use harness_scheduler::source::Source;
-use harness_scheduler::{Engine, Plan};
+use harness_scheduler::{Engine, Plan, Program};
 
 use super::Project;
 use super::plugin::{
@@ -29,9 +29,9 @@ impl Project {
         find(self.plugins(), key)
     }
 
-    /// Returns the source with which a plug-in replaces a paper's worker.
-    pub fn source(&self, slug: &str) -> Option<&dyn Source> {
-        self.papers.program(slug)?.source()
+    /// Returns a paper's worker, or the program whose source a plug-in has opened.
+    pub fn program(&self, slug: &str) -> Option<&Program> {
+        self.papers.program(slug).map(Arc::as_ref)
     }
 
     /// Returns what a paper's plug-in knows about the runs of its source.

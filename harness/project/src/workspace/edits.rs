@@ -23,7 +23,7 @@ pub(crate) fn of_manifest(project: &Project, slug: &str) -> Vec<String> {
     edited(project, &[folder(project, slug).join("**/*.toml")], &[])
 }
 
-/// Returns the edited sources. Those of a script include the files that its command names, and the `tracked` ones.
+/// Returns the edited sources. Those of a program include the files that its command names, and the `tracked` ones.
 pub(crate) fn of_code<'a>(
     project: &Project,
     manifest: &'a Manifest,
@@ -40,18 +40,10 @@ pub(crate) fn of_code<'a>(
         );
     };
 
-    let mut patterns = Vec::new();
-    if let Some(subfolder) = manifest.properties().folder {
-        folder.push(subfolder);
-        patterns.extend(
-            worker
-                .command
-                .iter()
-                .chain(tracked)
-                .map(|name| folder.join(name)),
-        );
-        patterns.retain(|path| path.is_relative() && project.root.join(path).is_file());
-    }
+    folder.extend(manifest.properties().folder);
+    let names = worker.command.iter().chain(tracked);
+    let mut patterns: Vec<PathBuf> = names.map(|name| folder.join(name)).collect();
+    patterns.retain(|path| path.is_relative() && project.root.join(path).is_file());
     patterns.extend(worker.sources.iter().map(|pattern| folder.join(pattern)));
     edited(project, &patterns, &[])
 }

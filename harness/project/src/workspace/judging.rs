@@ -15,7 +15,7 @@ impl Project {
     }
 
     /// Measures a paper's runs, with the tables of its kind of report.
-    pub(crate) fn measure<'a>(
+    pub fn measure<'a>(
         &self,
         paper: &Paper,
         manifest: &'a Manifest,

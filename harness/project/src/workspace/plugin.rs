@@ -6,7 +6,7 @@ use std::fmt::Debug;
 use std::path::Path;
 
 use anyhow::Result;
-use harness_core::manifest::{self, Manifest, Worker};
+use harness_core::manifest::{self, Manifest, Options, Worker};
 use harness_core::{Cell, Paper, RunTable, Size};
 use harness_report::{Differences, Pair, Report, ReportError, ReportKind};
 use harness_scheduler::source::Source;
@@ -26,6 +26,17 @@ pub trait Plugin: Debug + Sync {
 
     /// Returns the parts of a report that it replaces.
     fn report(&self) -> &'static dyn ReportKind;
+
+    /// Validates a manifest again with what the plug-in has read from outside it. `check` takes the changed options.
+    fn revise(
+        &self,
+        _project: &Project,
+        manifest: Manifest,
+        _options: Options<'_>,
+        _check: CheckManifest<'_>,
+    ) -> Result<Manifest, String> {
+        Ok(manifest)
+    }
 
     /// Adds what the pages show from outside a manifest that has just been read.
     fn complete(&self, _: &Project, _: &mut Manifest) {}
@@ -65,6 +76,22 @@ pub trait Plugin: Debug + Sync {
     /// called for the whole project.
     fn shipped_results(&self) -> &'static dyn ShippedResults {
         &NothingShipped
+    }
+
+    /// Returns the cells beyond the grid that these results call for, if there are any.
+    fn further_cells(
+        &self,
+        _: &Paper,
+        _: &Manifest,
+        _: Size,
+        _: &RunTable,
+    ) -> Option<FurtherCells> {
+        None
+    }
+
+    /// Measures a paper's own report again, if its runs can simply be read. The report is then stale only if they differ.
+    fn measure_again(&self, _: &Project, _: &LoadedPaper, _: Size) -> Result<Option<Report>> {
+        Ok(None)
     }
 
     /// Writes further files beside the Parquet tables of a run, into a folder that exists.
@@ -108,6 +135,18 @@ pub trait Plugin: Debug + Sync {
     fn remove_saved_runs(&self, _store: &Path, _is_chosen: &dyn Fn(&str) -> bool) -> Result<()> {
         Ok(())
     }
+}
+
+/// Validates the text of one manifest.
+pub type CheckManifest<'a> = &'a dyn Fn(Options<'_>) -> Result<Manifest, String>;
+
+/// Cells that join a selection once its results are known.
+#[derive(Debug)]
+pub struct FurtherCells {
+    /// The cells, which may be cached.
+    pub cells: BTreeSet<Cell>,
+    /// The message that announces them.
+    pub notice: String,
 }
 
 /// A source with the digests that its cells depend on, or the reason why it cannot be read.

@@ -9,7 +9,7 @@ use harness_project::plugin::{ExternalRuns, is_variable};
 use harness_project::{Project, execution};
 use harness_report::Report;
 use harness_scheduler::source::{Source, Task, is_code};
-use harness_scheduler::{Engine, Job, Work};
+use harness_scheduler::{Engine, Job, Program, Work};
 
 use crate::output;
 
@@ -110,7 +110,7 @@ fn map_tasks<T>(
     ask: impl Fn(&dyn Source, &Task<'_>) -> T,
 ) -> Vec<T> {
     let (Some(source), Some(experiment)) = (
-        project.source(work.paper.slug),
+        project.program(work.paper.slug).and_then(Program::source),
         work.manifest.experiments.first(),
     ) else {
         return Vec::new();

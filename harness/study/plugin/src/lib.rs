@@ -1,21 +1,23 @@
 //! Joins studies (`docs/studies.md`) to a project and to the command line.
 
+mod confirmations;
 mod earlier;
 mod external;
 mod new;
 mod output;
 mod runs;
 mod summary;
+mod table;
 
 use std::path::Path;
 
 use anyhow::{Context as _, Result};
 use harness_commands::plugin::{CommandPlugin, PluginCommand, Session, Status, SummaryParts};
-use harness_core::manifest::Worker;
+use harness_core::manifest::{Manifest, Options, Worker};
 use harness_core::{Paper, RunTable, Size};
-use harness_project::plugin::{ExternalRuns, OpenedSource, Plugin};
+use harness_project::plugin::{CheckManifest, ExternalRuns, FurtherCells, OpenedSource, Plugin};
 use harness_project::{LoadedPaper, PaperRun, ParsedRequest, Project};
-use harness_report::{ReportError, ReportKind};
+use harness_report::{Report, ReportError, ReportKind};
 use harness_scheduler::Work;
 use harness_study_core::{StudyPlugin, study};
 use harness_study_report::StudyReport;
@@ -35,6 +37,16 @@ impl Plugin for Studies {
         &StudyReport
     }
 
+    fn revise(
+        &self,
+        project: &Project,
+        manifest: Manifest,
+        options: Options<'_>,
+        check: CheckManifest<'_>,
+    ) -> Result<Manifest, String> {
+        table::with_runs(project, manifest, options, check)
+    }
+
     fn open_source(
         &self,
         paper: &Paper,
@@ -50,6 +62,25 @@ impl Plugin for Studies {
 
     fn external_runs(&self) -> Option<&'static dyn ExternalRuns> {
         Some(&external::ScriptRuns)
+    }
+
+    fn further_cells(
+        &self,
+        paper: &Paper,
+        manifest: &Manifest,
+        size: Size,
+        runs: &RunTable,
+    ) -> Option<FurtherCells> {
+        confirmations::cells(paper, manifest, size, runs)
+    }
+
+    fn measure_again(
+        &self,
+        project: &Project,
+        paper: &LoadedPaper,
+        size: Size,
+    ) -> Result<Option<Report>> {
+        table::measure(project, paper, size)
     }
 
     fn write_tables(

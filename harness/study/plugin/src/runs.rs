@@ -36,7 +36,7 @@ pub(crate) fn write_runs(
 
 /// Returns the table as CSV; `None` unless the paper is a study of a script.
 fn list_runs(project: &Project, work: &Work<'_>, table: &RunTable) -> Option<Vec<u8>> {
-    let source = project.source(work.paper.slug)?;
+    let source = project.program(work.paper.slug)?.source()?;
     let experiment = work.manifest.experiments.first()?;
     let store = project.store();
 

@@ -224,6 +224,22 @@ fn a_confirmation_is_part_of_the_report_and_the_cache() {
 }
 
 #[test]
+fn an_export_ends_although_confirmations_have_failed() {
+    let keys = "command = \"sh train.sh {method} {lr} {seed}\"\naxes = { method = [\"a\", \"b\"], lr = [1, 2] }\nseeds = [1]";
+    let claim = format!("{BEATS}\ntune = \"lr\"\naccept = \"grid-edge\"");
+    let folder = folder(keys, &claim);
+    folder.write(
+        "train.sh",
+        "[ $1 = b ] && [ $3 != 1 ] && exit 1\n[ $1 = a ] && echo acc 5$2.$3 || echo acc 1$2.0$3\n",
+    );
+    assert_eq!(folder.run(&["run"]).0, Some(1));
+    assert_contains(
+        &folder.succeed(&["export", "study/runs", "exported"]),
+        &["7 cells"],
+    );
+}
+
+#[test]
 fn fractional_steps_of_different_runs_stay_aligned() {
     let keys = "results = \"runs.csv\"\naxes = \"method\"\nseed = \"seed\"\nstep = \"epoch\"";
     let claims = format!("{BEATS}\nat = {{ step = 4 }}\n[[claim]]\n{BEATS}");

@@ -105,16 +105,10 @@ impl StoredRun {
         let mut engine = project.engine(&store, own_data::datasets(project, &store, request)?)?;
         let command = command(project, slug, request);
 
-        // A sequential run is replayed, because only its results say how many looks it took.
+        // The run is replayed, because only its results say how far its selection grew.
         loop {
             let runs = stored_in(project, &mut engine, &selected.work(root_seed), &command)?;
-            let has_more = if request.until_decided {
-                selected.next_look(project, request, &runs)
-            } else {
-                selected.add_confirmations(request, &runs) > 0
-                    && selected.cells.len() > runs.runs().len()
-            };
-            if !has_more {
+            if selected.grow(project, request, &runs).is_none() {
                 return Ok(Self {
                     selected,
                     root_seed,
@@ -329,6 +323,7 @@ fn select_nothing(project: &Project, slug: &str) -> Result<Selected> {
         evidence: Arc::default(),
         cells: Vec::new(),
         is_changed: true,
+        has_further_cells: false,
     })
 }
 

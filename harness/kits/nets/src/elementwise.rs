@@ -94,11 +94,16 @@ pub(crate) fn add_column_sums<T: Real, const N: usize, const M: usize>(
     columns: [&[T]; M],
     entry: impl Fn([T; N], [T; M]) -> T,
 ) {
-    let full = sums.len() - sums.len() % LANES;
+    // Each addition waits for the previous row's, so several vectors of sums take turns.
+    const WIDE: usize = 4 * LANES;
+    let [wide, full] = [WIDE, LANES].map(|width| sums.len() - sums.len() % width);
     widest_call(
         #[inline(always)]
         || {
-            for column in (0..full).step_by(LANES) {
+            for column in (0..wide).step_by(WIDE) {
+                sum_columns::<T, N, M, WIDE>(sums, tables, columns, column, &entry);
+            }
+            for column in (wide..full).step_by(LANES) {
                 sum_columns::<T, N, M, LANES>(sums, tables, columns, column, &entry);
             }
             for column in full..sums.len() {
@@ -139,4 +144,23 @@ fn lanes<T: Real, const N: usize, const L: usize>(slices: [&[T]; N], start: usiz
         }
     }
     lanes
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn column_sums_have_the_bits_of_the_naive_loop() {
+        for width in 1..40 {
+            let table: Vec<f64> = (1..=7 * width).map(|at| 1.0 / at as f64).collect();
+            let factors = &table[..width];
+            let (mut sums, mut expected) = (factors.to_vec(), factors.to_vec());
+            add_column_sums(&mut sums, [&table], [factors], |[x], [factor]| x * factor);
+            for (index, x) in table.iter().enumerate() {
+                expected[index % width] += x * factors[index % width];
+            }
+            assert_eq!(sums, expected, "{width}");
+        }
+    }
 }

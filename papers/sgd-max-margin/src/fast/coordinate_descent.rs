@@ -30,11 +30,11 @@ pub struct CoordinateDescent {
     /// The rows of the next pass. It leaves out those that were far beyond the margin, or settled on it.
     working: Vec<u32>,
     /// The largest violation of an optimality condition in the last pass.
-    violation: f64,
+    pass_violation: f64,
     /// The violation at which the working set is renewed.
     target: f64,
     /// The largest violation among all rows when the working set was last renewed.
-    overall_violation: f64,
+    violation: f64,
     /// The number of margins computed so far.
     visits: usize,
     rng: ChaCha8Rng,
@@ -49,9 +49,9 @@ impl CoordinateDescent {
             multipliers: vec![0.0; rows.count()],
             step_sizes: (0..rows.count()).map(step_size).collect(),
             working: (0..rows.count() as u32).collect(),
-            violation: f64::INFINITY,
+            pass_violation: f64::INFINITY,
             target: 1.0,
-            overall_violation: f64::INFINITY,
+            violation: f64::INFINITY,
             visits: 0,
             rng: ChaCha8Rng::seed_from_u64(0),
         }
@@ -70,7 +70,7 @@ impl CoordinateDescent {
     /// Returns the largest violation of an optimality condition when all rows were last checked, in units
     /// of the margin.
     pub const fn violation(&self) -> f64 {
-        self.overall_violation
+        self.violation
     }
 
     /// Returns the number of rows visited so far, which measures the work. It grows in every pass.
@@ -100,14 +100,14 @@ impl CoordinateDescent {
                 if slack.abs() < SETTLED * self.target {
                     continue;
                 }
-            } else if slack > self.violation {
+            } else if slack > self.pass_violation {
                 continue;
             }
             self.working[kept] = index as u32;
             kept += 1;
         }
         self.working.truncate(kept);
-        self.violation = violation;
+        self.pass_violation = violation;
         violation <= self.target && self.renew(rows)
     }
 
@@ -118,12 +118,12 @@ impl CoordinateDescent {
         for (index, margin) in rows.margins(&self.weights).into_iter().enumerate() {
             let (slack, is_support) = (margin - 1.0, self.multipliers[index] > 0.0);
             violation = max_or_nan(violation, if is_support { slack.abs() } else { -slack });
-            if is_support || slack <= self.violation {
+            if is_support || slack <= self.pass_violation {
                 self.working.push(index as u32);
             }
         }
         self.visits += rows.count();
-        self.overall_violation = violation;
+        self.violation = violation;
         self.target = (REDUCTION * violation).max(TOLERANCE / 2.0);
         violation <= TOLERANCE
     }

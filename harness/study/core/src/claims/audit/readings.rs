@@ -285,7 +285,7 @@ pub(in crate::claims) fn audit(
             part.withhold();
         }
         finding.verdict = Verdict::Inconclusive;
-        finding.cause = with_consequence(&reading.cause, "and that could decide the claim");
+        finding.cause = with_consequence(reading.cause, "and that could decide the claim");
         return;
     }
 
@@ -295,7 +295,7 @@ pub(in crate::claims) fn audit(
         let consequence = "which changes the numbers but not the verdict";
         finding
             .notes
-            .push(with_consequence(&reading.cause, consequence));
+            .push(with_consequence(reading.cause, consequence));
     }
 }
 

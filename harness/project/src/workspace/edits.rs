@@ -1,6 +1,6 @@
 //! Lists a paper's files that differ from Git's `HEAD`, by their paths from the project's root.
 
-use std::path::{Path, PathBuf};
+use std::path::{Component, Path, PathBuf};
 
 use harness_core::manifest::Manifest;
 
@@ -54,14 +54,20 @@ fn folder(project: &Project, slug: &str) -> PathBuf {
 
 /// Returns the edited files that match one of the patterns, and none of the excluding pathspecs.
 fn edited(project: &Project, patterns: &[PathBuf], excluded: &[&str]) -> Vec<String> {
-    if project.is_release() || patterns.is_empty() {
+    let root = project.root.canonicalize().unwrap_or_default();
+    let Some(top) = git::top(&root).filter(|_| !project.is_release()) else {
         return Vec::new();
-    }
+    };
 
-    let globs: Vec<String> = patterns
-        .iter()
+    // Git refuses the whole command if one pattern lies outside the repository.
+    let depth = root.components().count() - top.components().count();
+    let inside = patterns.iter().filter(|path| !climbs_above(path, depth));
+    let globs: Vec<String> = inside
         .map(|path| format!(":(glob){}", path.display()))
         .collect();
+    if globs.is_empty() {
+        return Vec::new();
+    }
     let mut pathspecs: Vec<&str> = globs.iter().map(String::as_str).collect();
     pathspecs.extend([":!reports"].iter().chain(excluded));
 
@@ -83,4 +89,32 @@ fn edited(project: &Project, patterns: &[PathBuf], excluded: &[&str]) -> Vec<Str
         None => "../".repeat(prefix.matches('/').count()) + name,
     };
     names.split_terminator('\0').map(from_root).collect()
+}
+
+/// Returns whether a relative path leads more than `depth` folders up.
+fn climbs_above(path: &Path, depth: usize) -> bool {
+    let step = |depth: usize, component| match component {
+        Component::ParentDir => depth.checked_sub(1),
+        Component::CurDir => Some(depth),
+        _ => Some(depth + 1),
+    };
+    path.components().try_fold(depth, step).is_none()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_path_leaves_the_repository_if_any_of_its_prefixes_does() {
+        for (path, depth, leaves) in [
+            ("./train.py", 0, false),
+            ("papers/a/../../lib/*.py", 0, false),
+            ("../venv/bin/python", 0, true),
+            ("../venv/bin/python", 1, false),
+            ("a/../../b/c/d", 0, true),
+        ] {
+            assert_eq!(climbs_above(Path::new(path), depth), leaves, "{path}");
+        }
+    }
 }

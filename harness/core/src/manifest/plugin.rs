@@ -110,8 +110,8 @@ pub trait PluginRules: Any + Debug + Send + Sync + RefUnwindSafe + UnwindSafe {
     /// Returns the metric that chooses settings, unless it is the judged one.
     fn tuning_metric(&self, judged: &str) -> Option<TuningMetric>;
 
-    /// Returns whether the claim's differences are in percent.
-    fn is_relative(&self) -> bool;
+    /// Returns the function that gives the difference between the two sides of one task.
+    fn difference(&self) -> fn(f64, f64) -> f64;
 
     /// Returns whether other rules have the same type and value.
     fn equals(&self, other: &dyn PluginRules) -> bool;

@@ -34,7 +34,7 @@ pub(crate) fn add_to_page(
     }
     // A run with its own claims is not compared with the paper's report.
     if request.own_command().is_none() {
-        // An imported table is an input, and not code.
+        // The inputs of an imported table list it as a file, and have no code.
         if notes.is_empty() && !inputs.code.is_empty() {
             notes.extend(other_sources(project, slug, request.size));
         }

@@ -219,10 +219,13 @@ pub(super) fn of_one_line<'a>(
                 }
             })
             .collect();
-        let is_relative = part.is_relative;
+        let subtract = part.difference;
+        // A comparison with a number has only one side.
+        let difference =
+            move |sides: &[f64]| subtract(sides[0], sides.get(1).copied().unwrap_or(0.0));
         let statistic = move |values: &[f64]| {
             let tasks = values.chunks(per_task).zip(&signs);
-            let differences = tasks.map(|(sides, sign)| sign * difference(sides, is_relative));
+            let differences = tasks.map(|(sides, sign)| sign * difference(sides));
             centre(&differences.filter(|it| !it.is_nan()).collect::<Vec<_>>())
         };
         let before = statistic(&chosen);
@@ -234,16 +237,6 @@ pub(super) fn of_one_line<'a>(
         shift: shift(if estimand_is_median { median } else { mean }),
         influence: estimand_is_median.then(|| shift(mean)),
         profiles,
-    }
-}
-
-/// Returns the difference between the sides of one task, or the value of its only side.
-fn difference(sides: &[f64], is_relative: bool) -> f64 {
-    let (a, b) = (sides[0], sides.get(1).copied().unwrap_or(0.0));
-    match a - b {
-        difference if !is_relative || difference == 0.0 => difference,
-        difference if difference.is_infinite() => 200.0_f64.copysign(difference),
-        difference => 100.0 * difference / a.abs().midpoint(b.abs()),
     }
 }
 

@@ -20,6 +20,9 @@ pub(crate) fn cells(
     let count = cells.len();
     (count > 0).then(|| FurtherCells {
         cells,
-        notice: format!("confirming the tuned settings with {count} runs on new seeds"),
+        notice: format!(
+            "confirming the tuned settings of {} with {count} runs on new seeds",
+            paper.slug
+        ),
     })
 }

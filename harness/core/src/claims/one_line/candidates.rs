@@ -1,5 +1,7 @@
 //! The settings among which a one-line claim chooses, for the check of tuning.
 
+use std::ops::Sub as _;
+
 use super::parts_of;
 use super::runs::{Question, SettingRuns};
 use crate::axes::Axes;
@@ -16,8 +18,8 @@ pub struct TunedPart {
     pub group: Axes,
     /// For each task, the choices of the first side and, unless that is a number, of the second.
     pub tasks: Vec<Vec<TunedSide>>,
-    /// Whether each task's difference is in percent.
-    pub is_relative: bool,
+    /// The difference between the two sides of one task.
+    pub difference: fn(f64, f64) -> f64,
     /// Whether the estimate rises as the first side gets better.
     pub rises_with_lead: bool,
     /// The metric that chooses the settings, unless it is the judged one.
@@ -80,7 +82,7 @@ pub fn tuned_parts(
             parts.push(TunedPart {
                 group: question.empty.group.clone(),
                 tasks,
-                is_relative: rules.is_some_and(PluginRules::is_relative),
+                difference: rules.map_or(f64::sub, PluginRules::difference),
                 rises_with_lead: question.sign > 0.0,
                 tuning_metric: question.tuning_metric(),
             });

@@ -30,8 +30,8 @@ pub struct Contrast<'a> {
     sides: [Side; 2],
     /// The index of each side's samples among the settings.
     indices: [Vec<usize>; 2],
-    /// The column by which the runs must be paired.
-    paired_by: Option<&'a str>,
+    /// An audit's explanation of an unbounded interval, in case the usual ones do not apply.
+    pub other_cause: Option<String>,
 }
 
 impl<'a> Contrast<'a> {
@@ -48,7 +48,7 @@ impl<'a> Contrast<'a> {
             settings,
             sides: [first, second],
             indices,
-            paired_by: None,
+            other_cause: None,
         })
     }
 
@@ -57,12 +57,9 @@ impl<'a> Contrast<'a> {
         (!self.indices[1].is_empty()).then(|| self.sides.each_ref().map(Side::best))
     }
 
-    /// Compares only the runs that have the same replicate, which is a value of this column.
-    pub fn pair_by(&mut self, column: &'a str) {
-        self.paired_by = Some(column);
-        for sample in self.sides.iter_mut().flat_map(|side| &mut side.samples) {
-            sample.must_pair = true;
-        }
+    /// Returns the runs of every setting, which an audit may mark before [`Self::judge`].
+    pub fn samples_mut(&mut self) -> impl Iterator<Item = &mut Sample> {
+        self.sides.iter_mut().flat_map(|side| &mut side.samples)
     }
 
     /// Returns the sides that consist of runs, with the indices of their settings.
@@ -267,16 +264,7 @@ impl<'a> Contrast<'a> {
                 }
             }
         }
-
-        let [a, b] = self.sides.each_ref().map(Side::best);
-        let shared = a.shared(b).count();
-        let column = self.paired_by?;
-        (shared < MIN_RUNS).then(|| {
-            let needed = format!("at least {MIN_RUNS} are needed to compare like with like");
-            Obstacle::new(format!(
-                "the sides share {shared} values of {column}, and {needed}"
-            ))
-        })
+        self.other_cause.clone().map(Obstacle::new)
     }
 }
 

@@ -18,39 +18,27 @@ const ONE_PARAGRAPH: [&str; 4] = ["found", "result", "against-baseline", "trust"
 pub(super) fn check(draft: &Draft<'_>) {
     let manifest = draft.assemble();
     let paper = draft.node.child("paper");
-    if manifest.has_own_summary() {
-        let keys = [
-            "intro",
-            "result",
-            "method-heading",
-            "why",
-            "discussion",
-            "trust",
-            "try",
-        ];
-        forbid(
-            paper,
-            &keys,
-            "does not appear on a study's page; move its text to `summary`",
-        );
-    } else if !draft.manifest.paper.explanation.has_prose() && !paper.has("answers") {
-        let reason =
-            "appears only on the short page; add `result`, `why` or `discussion` to get that page";
-        forbid(paper, &["method-heading", "try"], reason);
-    } else if !["pseudocode", "symbols", "algorithm"]
-        .iter()
-        .any(|key| paper.has(key))
-    {
-        forbid(
-            paper,
-            &["method-heading"],
-            "heads an empty section; add `pseudocode`",
-        );
+    // A plug-in knows which keys its own page omits.
+    if !manifest.has_own_summary() {
+        check_omitted(draft, paper);
     }
     for node in ONE_PARAGRAPH.iter().filter_map(|key| paper.get(key)) {
         check_paragraph(node);
     }
     check_value(&manifest, draft.node, false);
+}
+
+/// Reports the keys of `[paper]` that a paper's page would not show.
+fn check_omitted(draft: &Draft<'_>, paper: Node<'_>) {
+    let method_keys = ["pseudocode", "symbols", "algorithm"];
+    if !draft.manifest.paper.explanation.has_prose() && !paper.has("answers") {
+        let reason =
+            "appears only on the short page; add `result`, `why` or `discussion` to get that page";
+        forbid(paper, &["method-heading", "try"], reason);
+    } else if !method_keys.iter().any(|key| paper.has(key)) {
+        let reason = "heads an empty section; add `pseudocode`";
+        forbid(paper, &["method-heading"], reason);
+    }
 }
 
 /// Reports the first block that would lose its meaning when the lines of a text are joined.

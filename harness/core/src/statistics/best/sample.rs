@@ -25,7 +25,7 @@ pub struct Sample {
     /// The best value.
     pub max: f64,
     /// Whether the replicates are different problems, so that only shared ones can be compared.
-    pub(crate) must_pair: bool,
+    pub must_pair: bool,
     /// Whether paired differences without variance give an interval of no width.
     pub(crate) trusts_constant_difference: bool,
     /// The number of folds, if the runs come from cross-validation.

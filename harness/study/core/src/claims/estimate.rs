@@ -1,7 +1,7 @@
 //! Estimates one part of a study's one-line claim, before any doubt about its runs.
 
 use harness_core::claims::audit::{Comparison, Contrast, Question, SettingRuns};
-use harness_core::statistics::best::Sample;
+use harness_core::statistics::best::{MIN_RUNS, Sample};
 
 use super::{folds, tasks};
 use crate::model::{Field, Study};
@@ -19,11 +19,17 @@ pub(super) fn compare(
         return question.without_runs();
     };
     if let Some(column) = &study.seed
-        && contrast
-            .best()
-            .is_some_and(|[a, b]| has_problems(study, a, b))
+        && let Some([a, b]) = contrast.best()
+        && has_problems(study, a, b)
     {
-        contrast.pair_by(column);
+        let shared = a.shared(b).count();
+        contrast.other_cause = (shared < MIN_RUNS).then(|| {
+            let needed = format!("at least {MIN_RUNS} are needed to compare like with like");
+            format!("the sides share {shared} values of {column}, and {needed}")
+        });
+        for sample in contrast.samples_mut() {
+            sample.must_pair = true;
+        }
     }
     folds::annotate(contrast.judge(), settings)
 }

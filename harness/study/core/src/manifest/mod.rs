@@ -72,6 +72,20 @@ impl Plugin for StudyPlugin {
         }
     }
 
+    fn complete(&self, draft: &mut Draft<'_>) {
+        let keys = [
+            "intro",
+            "result",
+            "method-heading",
+            "why",
+            "discussion",
+            "trust",
+            "try",
+        ];
+        let reason = "does not appear on a study's page; move its text to `summary`";
+        forbid(draft.node.child("paper"), &keys, reason);
+    }
+
     fn worker(&self, file: Node<'_>) -> Option<Worker> {
         let worker = read(file, None, &BTreeMap::new()).map(|(_, worker, _)| worker);
         Some(worker.unwrap_or_default())

@@ -74,11 +74,23 @@ impl PluginRules for StudyRules {
             })
     }
 
-    fn is_relative(&self) -> bool {
-        matches!(self.scale, Some(Scale::Relative | Scale::Both))
+    fn difference(&self) -> fn(f64, f64) -> f64 {
+        match self.scale {
+            Some(Scale::Relative | Scale::Both) => difference_in_percent,
+            _ => |a, b| a - b,
+        }
     }
 
     fn equals(&self, other: &dyn PluginRules) -> bool {
         other.get() == Some(self)
+    }
+}
+
+/// Returns a − b in percent of their mean size, which is at most 200.
+fn difference_in_percent(a: f64, b: f64) -> f64 {
+    match a - b {
+        0.0 => 0.0,
+        difference if difference.is_infinite() => 200.0_f64.copysign(difference),
+        difference => 100.0 * difference / a.abs().midpoint(b.abs()),
     }
 }

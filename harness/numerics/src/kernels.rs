@@ -159,9 +159,12 @@ pub mod inlined {
     #[inline(always)]
     fn finish(mut sums: [f64; LANES], x_rest: &[f64], y_rest: &[f64]) -> f64 {
         // A loop of fixed length keeps the sums in registers. Reloading them would take longer than a short product.
-        for (lane, sum) in sums.iter_mut().enumerate() {
-            if let (Some(x), Some(y)) = (x_rest.get(lane), y_rest.get(lane)) {
-                *sum += x * y;
+        // Without the outer test, a multiple of eight entries would pay for a test in each lane.
+        if !x_rest.is_empty() {
+            for (lane, sum) in sums.iter_mut().enumerate() {
+                if let (Some(x), Some(y)) = (x_rest.get(lane), y_rest.get(lane)) {
+                    *sum += x * y;
+                }
             }
         }
         ((sums[0] + sums[1]) + (sums[2] + sums[3])) + ((sums[4] + sums[5]) + (sums[6] + sums[7]))

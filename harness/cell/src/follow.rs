@@ -171,7 +171,7 @@ mod tests {
     use crate::seeds::Streams;
     use crate::setup::Unshared;
     use crate::snapshots::Snapshots;
-    use crate::timing::Stopwatch;
+    use crate::timing::{Section, Stopwatch};
 
     /// Saves every snapshot and requests a stop after a given number.
     #[derive(Default)]
@@ -218,6 +218,24 @@ mod tests {
 
         fn lap(&self, step: u64) {
             self.write(&step.to_string());
+        }
+
+        fn scalar(&self) {
+            self.write("=");
+        }
+
+        fn enter(&self, section: Section) {
+            self.write(match section {
+                Section::Restart => "<",
+                Section::WarmUp => "(",
+            });
+        }
+
+        fn leave(&self, section: Section) {
+            self.write(match section {
+                Section::Restart => ">",
+                Section::WarmUp => ")",
+            });
         }
     }
 
@@ -310,6 +328,44 @@ mod tests {
 
         let inside_a_mark = trace_of(|cell, _, steps| cell.timed(steps));
         assert_eq!(inside_a_mark, "[]e0[s]e1[ss]e3[ssss]e7[]");
+    }
+
+    #[test]
+    fn a_pause_interrupts_a_mark_for_recording() {
+        let in_a_callback = trace_of(|cell, trace, _| {
+            cell.timed(|| {
+                trace.write("s");
+                assert_eq!(cell.paused(|| cell.at(1, &[("x", 0.0)])), Ok(()));
+                assert_eq!(cell.paused(|| cell.scalar("y", 0.0)), Ok(()));
+                assert_eq!(cell.scalars(&[("z", 0.0)]), Ok(()));
+            });
+            cell.paused(|| trace.write("e"));
+        });
+        assert_eq!(in_a_callback, "[s]1[]=[=]e");
+    }
+
+    #[test]
+    fn a_restart_contains_its_pauses_and_nested_marks() {
+        let restarts = trace_of(|cell, trace, _| {
+            cell.timed_restart(|| cell.timed_restart(|| cell.timed(|| trace.write("s"))));
+            cell.timed_restart(|| cell.paused(|| trace.write("e")));
+            cell.timed(|| cell.timed_restart(|| trace.write("s")));
+        });
+        assert_eq!(restarts, "<[s]><[]e[]>[]<[s]>[]");
+    }
+
+    #[test]
+    fn no_mark_counts_in_a_warm_up() {
+        let before_steps = trace_of(|cell, trace, steps| {
+            cell.warm_up(|| cell.timed_restart(|| cell.warm_up(|| trace.write("w"))));
+            steps();
+        });
+        assert_eq!(before_steps, "(w)e0se1sse3sssse7");
+
+        let inside_a_mark = trace_of(|cell, trace, _| {
+            cell.timed(|| cell.warm_up(|| cell.timed(|| trace.write("w"))));
+        });
+        assert_eq!(inside_a_mark, "[](w)[]");
     }
 
     #[test]

@@ -110,6 +110,7 @@ impl<'a> CellContext<'a> {
     /// # Errors
     /// Fails if the metric was already recorded or the run is interrupted.
     pub fn scalar(&self, metric: &str, value: f64) -> Result<(), CellError> {
+        self.marks.scalar();
         self.recorder.borrow_mut().scalar(metric, value)
     }
 
@@ -118,6 +119,7 @@ impl<'a> CellContext<'a> {
     /// # Errors
     /// As [`CellContext::scalar`].
     pub fn scalars(&self, values: &[(&str, f64)]) -> Result<(), CellError> {
+        self.marks.scalar();
         self.recorder.borrow_mut().scalars(values)
     }
 

@@ -8,7 +8,7 @@ mod selection;
 
 use std::collections::BTreeMap;
 
-pub use harness_cell::timing::Stopwatch;
+pub use harness_cell::timing::{Section, Stopwatch};
 use serde::{Deserialize, Serialize};
 
 pub use self::selection::timed_cells;

@@ -3,7 +3,7 @@
 use std::cell::RefCell;
 use std::time::{Duration, Instant};
 
-use harness_core::timing::Stopwatch;
+use harness_core::timing::{Section, Stopwatch};
 use rustix::time::{ClockId, clock_gettime};
 use serde::Deserialize;
 
@@ -140,6 +140,15 @@ impl Stopwatch for ThreadStopwatch {
         let total = state.reading.total;
         state.reading.laps.push((step, total));
     }
+
+    fn scalar(&self) {
+        let mut state = self.state.borrow_mut();
+        state.reading.has_recorded_inside |= state.started.is_some();
+    }
+
+    fn enter(&self, _: Section) {}
+
+    fn leave(&self, _: Section) {}
 }
 
 fn cpu_time(id: ClockId) -> Duration {

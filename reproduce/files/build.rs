@@ -59,6 +59,7 @@ fn main() -> Result<(), Box<dyn Error>> {
         )?;
     }
     add_sources(&root, &mut files)?;
+    add_published_points(&root, &mut files)?;
     remove_untracked_pages(&root, &mut files)?;
     files.sort();
     files.dedup();
@@ -96,6 +97,17 @@ fn add_sources(root: &Path, files: &mut Vec<PathBuf>) -> io::Result<()> {
                 let only_pages = false;
                 add(&sources, only_pages, files)?;
             }
+        }
+    }
+    Ok(())
+}
+
+/// Adds the papers' published points. Their crates do not embed them, because they would then enter the cache keys.
+fn add_published_points(root: &Path, files: &mut Vec<PathBuf>) -> io::Result<()> {
+    for paper in fs::read_dir(root.join("papers"))? {
+        let folder = paper?.path().join("published");
+        if folder.is_dir() {
+            add(&folder, false, files)?;
         }
     }
     Ok(())

@@ -292,12 +292,17 @@ fn one_paper(
     lines.extend_from_slice(&parts.results);
     if has_answer(request) && !paper.claims.is_empty() {
         lines.extend(answer_lines(project, paper, &results, verbose));
+        // A smaller run may leave its figures to the full-size report.
+        let figures = results
+            .describe_figures()
+            .filter(|_| !results.has_full_size());
+        lines.extend(figures.map(|text| output::wrapped(&text) + "\n"));
 
         // The statements replace the list of claims.
         let statements = results.statements();
         if !statements.is_empty() && !verbose && !paper.manifest.has_own_summary() {
             shown.add_statements(paper, &statements);
-            lines.extend(claims_to_repair(paper, shown));
+            lines.extend(claims_to_repair(paper, &results, shown));
             lines.extend(
                 results
                     .discrepancies()
@@ -431,10 +436,13 @@ fn is_failed_self_test(claim: &Claim, finding: &Finding) -> bool {
     claim.kind == Kind::SelfTest && finding.verdict == Verdict::NotReproduced
 }
 
-/// Formats the claims that read a failed cell or whose verdict is withheld, since only their rows name the remedy.
-fn claims_to_repair(paper: &PaperRun, shown: &mut Shown) -> Option<String> {
-    let rows = shown.rows(paper, |_, finding| {
-        finding.has_failed || finding.raised.is_some()
+/// Formats the claims that read a failed cell, whose verdict is withheld, or whose published curve did not match. Only
+/// their rows name the cause and the remedy.
+fn claims_to_repair(paper: &PaperRun, results: &Results<'_>, shown: &mut Shown) -> Option<String> {
+    let rows = shown.rows(paper, |claim, finding| {
+        let is_unmatched =
+            claim.matches().next().is_some() && finding.verdict != Verdict::Reproduced;
+        finding.has_failed || finding.raised.is_some() || is_unmatched && !results.has_full_size()
     });
     (!rows.is_empty()).then(|| output::columns(&rows))
 }

@@ -9,6 +9,7 @@ pub mod diagnostics;
 pub mod encoding;
 pub mod final_value;
 pub mod grid;
+pub mod interpolation;
 pub mod manifest;
 pub mod markdown;
 pub mod model;

@@ -1,5 +1,7 @@
 //! Reduces an experiment's runs to the points of its figures and the rows of its tables.
 
+mod published;
+
 use std::collections::BTreeMap;
 use std::ops::Bound::{Excluded, Unbounded};
 

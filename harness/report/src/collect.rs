@@ -63,7 +63,11 @@ pub fn collect(
         for spec in &experiment.tables {
             let stem = file_stem(&experiment.name, &spec.id);
             let has_times = spec.metrics.iter().any(|metric| experiment.is_time(metric));
-            report.tables.insert(stem, reader(has_times).table(spec));
+            let rows = match manifest.curve_of_table(spec) {
+                Some(curve) => source.published_table(spec, &curve.data),
+                None => reader(has_times).table(spec),
+            };
+            report.tables.insert(stem, rows);
         }
     }
 

@@ -210,7 +210,10 @@ fn is_ours(folder: &Path, subfolder: &str, name: &str) -> bool {
         ("claims" | "experiments", "md") => read(name).starts_with(GENERATED),
         ("", "md") => name == EVIDENCE_PAGE && read(name).starts_with(GENERATED),
         ("claims", "svg") => {
-            let claim = stem.trim_end_matches("-figure");
+            let claim = stem
+                .rsplit_once("-difference-")
+                .map_or(stem, |(claim, _)| claim);
+            let claim = claim.trim_end_matches("-figure");
             is_drawing(&read(name)) && read(&format!("{claim}.md")).starts_with(GENERATED)
         }
         _ => false,

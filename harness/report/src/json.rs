@@ -101,6 +101,14 @@ pub(crate) fn conclusion(
         }
     });
 
+    let figures = results.repeated_figures().into_iter().map(|figure| {
+        context! {
+            source => figure.source,
+            result => figure.agreement.name(),
+            claims => figure.claims.iter().map(|claim| &claim.id).collect::<Value>(),
+        }
+    });
+
     let superseded = manifest.claims.iter().filter_map(|claim| {
         Some(context! { claim => &claim.id, by => claim.superseded_by.as_ref()? })
     });
@@ -129,6 +137,7 @@ pub(crate) fn conclusion(
         revisions => revisions.collect::<Value>(),
         reclassified => reclassified.collect::<Value>(),
         published => published.collect::<Value>(),
+        figures => unless_empty(figures.collect()),
         validated => &manifest.paper.validated,
         table_answers => unless_empty(table_answers.iter().collect()),
     };

@@ -27,6 +27,7 @@ pub mod number;
 mod own_data;
 mod page;
 mod provenance;
+mod published;
 mod reservations;
 mod results;
 mod search;

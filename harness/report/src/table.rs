@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use harness_core::manifest::{ExperimentSpec, TableSpec};
+use harness_core::manifest::{ExperimentSpec, FigureX, TableSpec};
 use harness_formats::summaries::{TableRow, TableRows};
 
 use crate::column::estimates;
@@ -50,7 +50,7 @@ impl DeclaredTable {
             });
             rows.push(values.collect::<Vec<_>>());
         }
-        for metric in &spec.metrics {
+        for metric in &spec.columns() {
             let column = points.iter().map(|rows| {
                 let row = rows.iter().find(|row| row.metric == *metric);
                 row.map(|row| &row.y)
@@ -62,10 +62,14 @@ impl DeclaredTable {
             }
         }
 
-        let mut note = describe_medians(data.rows.iter().map(|row| row.y.n));
-        if data.rows.iter().any(|row| row.y.band().is_some()) {
-            note.push_str(" Brackets hold their range.");
-        }
+        let published = results.describe_table(experiment, spec);
+        let mut note = published.unwrap_or_else(|| {
+            let mut note = describe_medians(data.rows.iter().map(|row| row.y.n));
+            if data.rows.iter().any(|row| row.y.band().is_some()) {
+                note.push_str(" Brackets hold their range.");
+            }
+            note
+        });
         let points = data.rows.iter().map(|row| &row.axes);
         note.extend(tuned.as_ref().map(|tuned| tuned.note(points, medium)));
         Self {
@@ -81,6 +85,23 @@ impl Results<'_> {
     pub(crate) fn names<'a>(&'a self, experiment: &'a ExperimentSpec) -> Names<'a> {
         let name = &experiment.name;
         Names::new(self.manifest, name).in_sweep(self.report.has_sweep(name))
+    }
+
+    /// Explains a table with published values; `None` for any other.
+    pub(crate) fn describe_table(
+        &self,
+        experiment: &ExperimentSpec,
+        spec: &TableSpec,
+    ) -> Option<String> {
+        let curve = self.manifest.curve_of_table(spec)?;
+        let x = match &curve.data.x {
+            FigureX::Step => "step".to_owned(),
+            FigureX::Axis(name) | FigureX::Metric(name) => self.names(experiment).heading(name),
+        };
+        Some(format!(
+            "Our values are medians with their range, and x is the {x}. {}",
+            self.describe_curve(curve, &experiment.name, "The published values")
+        ))
     }
 }
 

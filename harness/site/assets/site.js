@@ -160,6 +160,8 @@ const MARKERS = [
   "M0-4.4L4.2-1.3L2.6 3.6h-5.2L-4.2-1.3Z",
 ];
 const marker = look => MARKERS[(look + Math.floor(look / 8)) % 8];
+const PUBLISHED = "published";
+const HOLLOW = 'fill="none" stroke="currentColor" stroke-width="1.5"';
 const short = value => String(Number(value.toPrecision(4))).replace("-", "−");
 const escaped = text => text.replace(/[&<>"]/g, sign => `&#${sign.charCodeAt(0)};`);
 
@@ -214,15 +216,19 @@ function draw(layers, chosen, width) {
   const xText = value => x_names ? x_names[value] : short(value);
   const curves = layers.flatMap(({ plot, size }, layer) => {
     const panel = plot.panels.find(panel => panel.title === chosen.panel) ?? (plot.panels.length === 1 ? plot.panels[0] : { curves: [] });
-    return panel.curves.map(({ series, overlay, points }) => ({
+    // Both sizes have the same published points.
+    const published = layer ? [] : panel.published ?? [];
+    return [...panel.curves, ...published].map(({ series, overlay, points }, index) => ({
       layer, overlay,
-      isPoints: overlay === null && (scattered || plot.unconnected?.includes(series)),
+      isPublished: index >= panel.curves.length,
+      hasPublished: published.some(curve => curve.series === series),
+      isPoints: index >= panel.curves.length || overlay === null && (scattered || plot.unconnected?.includes(series)),
       look: series === null ? null : plot.series[series].look,
       names: [series === null ? null : plot.series[series].name, overlay === null ? null : plot.overlays[overlay]].filter(name => name !== null),
       size: layers.length > 1 ? `, size ${size}` : "",
       points: points.filter(([x, y]) => x !== null && y !== null && (!chosen.xLog || x > 0) && (!chosen.yLog || y > 0)),
     }));
-  }).filter(curve => curve.names.every(name => !chosen.without.has(name)));
+  }).filter(curve => curve.names.every(name => !chosen.without.has(name)) && !(curve.isPublished && chosen.without.has(PUBLISHED)));
 
   const counted = curves.filter(curve => curve.overlay === null || scattered);
   const xs = range(counted.flatMap(curve => curve.points.map(([x]) => x)), chosen.xLog);
@@ -270,13 +276,13 @@ function draw(layers, chosen, width) {
       }
       let last = -Infinity;
       for (const [horizontal, vertical, low, high] of curve.points) {
-        const at = { x: x(horizontal), y: y(vertical), name: curve.names[0] + curve.size };
+        const at = { x: x(horizontal), y: y(vertical), name: curve.isPublished ? [...curve.names.filter(Boolean), PUBLISHED].join(", ") : curve.names[0] + curve.size };
         const spread = low === undefined ? "" : ` (${low === null ? "…" : short(low)} to ${high === null ? "…" : short(high)})`;
         at.words = `${at.name || "value"}: ${short(vertical)}${spread} at ${x_label} ${xText(horizontal)}`;
         dots.push(at);
-        if (!curve.isPoints && Math.abs(at.x - last) < 14) continue;
+        if (!curve.isPoints && (curve.hasPublished || Math.abs(at.x - last) < 14)) continue;
         last = at.x;
-        parts.push(`<path fill="currentColor" transform="translate(${at.x.toFixed(1)} ${at.y.toFixed(1)})" d="${marker(curve.look)}"/>`);
+        parts.push(`<path ${curve.isPublished ? HOLLOW : 'fill="currentColor"'} transform="translate(${at.x.toFixed(1)} ${at.y.toFixed(1)})" d="${marker(curve.look)}"/>`);
       }
     }
     parts.push("</g>");
@@ -309,6 +315,7 @@ function explore(details) {
   const names = [
     ...own.series.filter(series => series.name).map(({ name, look }) => ({ name, sample: `<path class="c${look % 8}" fill="currentColor" transform="translate(8 8)" d="${marker(look)}"/>` })),
     ...own.overlays.map(name => ({ name, sample: '<path stroke="currentColor" stroke-dasharray="4 2" d="M0 8H16"/>' })),
+    ...own.panels.some(panel => panel.published) ? [{ name: PUBLISHED, sample: `<path ${HOLLOW} transform="translate(8 8)" d="${marker(0)}"/>` }] : [],
   ];
   const tick = (name, words, on) => `<label><input type="checkbox" name="${name}"${on ? " checked" : ""}> ${words}</label>`;
   const form = document.createElement("form");

@@ -122,6 +122,11 @@ class Results:
     """One row for each point of a figure: `experiment`, `figure`, the axes, `metric`, `x`, `median` and others."""
     tables: pl.DataFrame
     """Like `figures`, for the final values in the report's tables."""
+    published: pl.DataFrame
+    """One row for each point from the paper's own figures: `curve`, `source`, the axes, `x`, `y` and others. May be empty."""
+
+
+_RESULTS = {field.name for field in fields(Results)}
 
 
 def results(paper: str, *, root: StrPath | None = None) -> Results:
@@ -130,7 +135,8 @@ def results(paper: str, *, root: StrPath | None = None) -> Results:
         files = {file.stem: file for file in export(paper, folder, size="full", root=root)}
         if "figures" not in files:
             raise InputError(f"`{paper}` is not a paper; `reproduce.papers()` lists them")
-        return Results(*(pl.read_parquet(files[field.name].read_bytes()) for field in fields(Results)))
+        frames = {name: pl.read_parquet(file.read_bytes()) for name, file in files.items() if name in _RESULTS}
+        return Results(**{"published": pl.DataFrame(), **frames})
 
 
 def export(

@@ -52,6 +52,10 @@ impl World {
                 fs::create_dir_all(file.parent().expect("a folder")).expect("a new folder");
                 fs::write(file, text).expect("a manifest to copy");
             }
+            let points = there.join("papers").join(&slug).join("published");
+            if points.is_dir() {
+                copy_folder(&points, &paper.join("published"));
+            }
         }
         copy_folder(&there.join("datasets"), &here.join("datasets"));
         fs::create_dir(here.join("docs")).expect("a new folder");

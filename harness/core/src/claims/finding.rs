@@ -378,6 +378,22 @@ fn deciding<'a>(
     parts: &(impl Iterator<Item = &'a Part> + Clone),
     claim: &Claim,
 ) -> Option<&'a Part> {
+    let first = first_deciding(parts, claim)?;
+    // A published curve is represented by its largest difference.
+    let Some(curve_match) = claim
+        .test(&first.test)
+        .and_then(|it| it.statistic.curve_match())
+    else {
+        return Some(first);
+    };
+    let is_alike = |part: &&Part| part.test == first.test && part.state == first.state;
+    curve_match.furthest(parts.clone().filter(is_alike))
+}
+
+fn first_deciding<'a>(
+    parts: &(impl Iterator<Item = &'a Part> + Clone),
+    claim: &Claim,
+) -> Option<&'a Part> {
     for state in [PartState::Missed, PartState::Undecided] {
         if let Some(part) = parts.clone().find(|part| part.state == state) {
             return Some(part);

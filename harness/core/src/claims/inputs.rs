@@ -38,8 +38,10 @@ impl Manifest {
                     continue;
                 };
                 let tuner = Tuner::new(self, experiment, size);
+                let deferral = test.deferred_match(experiment, size);
                 for group in groups(experiment, test, size) {
                     for mut inputs in group_inputs(claim, test, experiment, &group) {
+                        inputs.reduction.extend(deferral.as_deref());
                         if let Some(tuner) = &tuner {
                             add_candidates(&mut inputs, tuner, claim, test, &group);
                         }
@@ -61,7 +63,7 @@ fn group_inputs(
 ) -> Vec<Inputs> {
     let reduction = format!(
         "{} {} {}",
-        test.statistic.encoded(),
+        test.statistic.in_group(&group.values).encoded(),
         group.points.encoded(),
         group.against.encoded()
     );

@@ -90,6 +90,7 @@ pub(crate) fn number(
                 trend_over_steps(run, metric, points, *increasing)
             }),
         },
+        Statistic::Match(curve_match) => Ok(curve_match.compare(runs)?.value),
         Statistic::Custom { check } => custom(check, runs, checks),
     }
 }
@@ -178,6 +179,7 @@ pub(super) fn describe(statistic: &Statistic) -> String {
         Statistic::Compare { reading, .. } => format!("comparison of `{}`", reading.metric),
         Statistic::Bound { metric, bound, .. } => format!("`{metric}` against `{bound}`"),
         Statistic::Trend { metric, .. } => format!("trend of `{metric}`"),
+        Statistic::Match(it) => format!("`{}` against curve `{}`", it.metric, it.curve),
         Statistic::Custom { check } => format!("check `{check}`"),
     }
 }

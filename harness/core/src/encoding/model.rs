@@ -3,7 +3,8 @@
 use super::{Encode, map, structure, tuple};
 use crate::claims::{Measured, Measurement};
 use crate::model::{
-    At, Combine, Comparison, Estimand, FigureX, Reading, Schedule, Spacing, Statistic,
+    At, Combine, Comparison, CurveMatch, Estimand, FigureX, PublishedPoint, PublishedPoints,
+    Reading, Schedule, Spacing, Statistic, Tolerance,
 };
 use crate::seeds::Scope;
 use crate::{Axes, Value};
@@ -165,7 +166,42 @@ impl Encode for Statistic {
                     ("combine", combine),
                 ],
             ),
+            Self::Match(curve_match) => curve_match.encode(out),
             Self::Custom { check } => structure(out, "Custom", &[("check", check)]),
+        }
+    }
+}
+
+impl Encode for CurveMatch {
+    fn encode(&self, out: &mut String) {
+        // The tolerance decides whether the checkpoints are dense enough.
+        tuple(
+            out,
+            "Match",
+            &[&self.metric, &self.published, &self.tolerance],
+        );
+    }
+}
+
+impl Encode for PublishedPoints {
+    fn encode(&self, out: &mut String) {
+        let scales = (self.scales.x_log, self.scales.y_log);
+        tuple(out, "Published", &[&self.x, &scales, &self.points]);
+    }
+}
+
+impl Encode for PublishedPoint {
+    fn encode(&self, out: &mut String) {
+        (&self.series, self.x, self.y).encode(out);
+    }
+}
+
+impl Encode for Tolerance {
+    fn encode(&self, out: &mut String) {
+        match self {
+            Self::Relative(fraction) => tuple(out, "Relative", &[fraction]),
+            Self::Factor(factor) => tuple(out, "Factor", &[factor]),
+            Self::Absolute(difference) => tuple(out, "Absolute", &[difference]),
         }
     }
 }

@@ -1,6 +1,7 @@
 //! `[[claim]]` and `[[deviation]]`.
 
 use super::control::{self, ControlDraft};
+use super::curve::CurveDraft;
 use super::experiment::{ExperimentDraft, Shared, named};
 use super::keys::{CONTROL, REVISION, TEST};
 use super::reader::{Node, Table, forbid};
@@ -30,6 +31,7 @@ pub(super) fn claim<'a>(
     table: &Table<'a>,
     shared: &Shared<'a>,
     experiments: &[ExperimentDraft<'a>],
+    curves: &[CurveDraft<'a>],
     manifest: &Manifest,
 ) -> ClaimDraft<'a> {
     let node = table.node;
@@ -38,7 +40,7 @@ pub(super) fn claim<'a>(
     let tests: Vec<TestDraft<'_>> = table
         .tables("all", &TEST)
         .into_iter()
-        .map(|table| test::test(&table, node, shared.defaults, experiments))
+        .map(|table| test::test(&table, node, shared.defaults, experiments, curves))
         .collect();
     let controls: Vec<ControlDraft<'_>> = table
         .tables("controls", &CONTROL)
@@ -63,7 +65,12 @@ pub(super) fn claim<'a>(
         controls: Vec::new(),
         uncontrolled: table.text("uncontrolled"),
         untested: table.optional_text("untested"),
-        figure: figure.and_then(|location| resolve_figure(location, node, experiments)),
+        figure: match figure {
+            Some(location) => resolve_figure(location, node, experiments),
+            None => tests
+                .iter()
+                .find_map(|draft| matched_figure(&draft.test, experiments)),
+        },
         lead: lead(table, &tests),
         is_one_line: node.has("test"),
         rules: claim_rules::rules(table, manifest),
@@ -182,6 +189,14 @@ fn resolve_figure(
         location.unknown("figure", id, ids);
     }
     Some((experiment.to_owned(), id.to_owned()))
+}
+
+/// Returns the figure that shows the published curve of a test.
+fn matched_figure(test: &Test, experiments: &[ExperimentDraft<'_>]) -> Option<(String, String)> {
+    let curve = &test.statistic.curve_match()?.curve;
+    let mut figures = named(experiments, &test.experiment)?.spec.figures.iter();
+    let figure = figures.find(|figure| figure.published.as_ref() == Some(curve))?;
+    Some((test.experiment.clone(), figure.id.clone()))
 }
 
 /// Reads `lead`, the test that is shown first.

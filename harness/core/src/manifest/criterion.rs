@@ -24,6 +24,7 @@ pub(super) fn criterion(table: &Table<'_>, statistic: &Statistic) -> Option<Crit
             open: true,
             ..Criterion::ALL
         }),
+        Statistic::Match(curve_match) => Some(curve_match.tolerance.criterion()),
         _ => interval(table),
     }
 }

@@ -3,7 +3,7 @@
 use super::axes;
 use super::keys::LINE;
 use super::range::read_interval;
-use super::reader::{Node, Table};
+use super::reader::{Node, Table, forbid};
 use crate::model::{ExperimentSpec, Figure, FigureX, Overlay, ReferenceLine, TableSpec};
 
 /// The names of scales, with whether each is logarithmic.
@@ -57,6 +57,8 @@ pub(super) fn figure(table: &Table<'_>, experiment: &ExperimentSpec) -> Figure {
             .filter_map(overlay)
             .collect(),
         lines: table.tables("lines", &LINE).iter().map(line).collect(),
+        published: table.optional_name("published"),
+        x_range: table.get("x-range").and_then(read_interval),
         x_limits: limits(table, "x-limits", x_log),
         y_limits: limits(table, "y-limits", y_log),
         caption: table.text("caption"),
@@ -80,7 +82,7 @@ fn overlay(entry: Node<'_>) -> Option<Overlay> {
 }
 
 /// Reads `x = "step" | "metric" | "axis:NAME"`.
-fn horizontal(node: Node<'_>) -> Option<FigureX> {
+pub(super) fn horizontal(node: Node<'_>) -> Option<FigureX> {
     let text = node.text()?;
     if text == "step" {
         return Some(FigureX::Step);
@@ -123,7 +125,13 @@ pub(super) fn table(table: &Table<'_>) -> TableSpec {
     {
         node.problem("a table needs at least one metric");
     }
+    if !table.node.has("published") {
+        forbid(table.node, &["at"], "needs `published`");
+    }
+    let at = table.get("at").and_then(|node| node.array("numbers"));
     TableSpec {
+        published: table.optional_name("published"),
+        at: at.into_iter().flatten().filter_map(Node::number).collect(),
         id: table.name("id"),
         title: table.text("title"),
         metrics: table.names("metrics"),

@@ -23,6 +23,10 @@ impl Problems {
         (result, self.0.borrow().len() == before)
     }
 
+    pub(super) fn is_empty(&self) -> bool {
+        self.0.borrow().is_empty()
+    }
+
     pub(super) fn take(&self) -> Vec<Problem> {
         self.0.take()
     }

@@ -4,7 +4,7 @@ use super::axes;
 use super::experiment::ExperimentDraft;
 use super::figure::scale;
 use super::keys::AT;
-use super::reader::{Node, Table};
+use super::reader::{Node, Table, forbid};
 use crate::axes::Axes;
 use crate::diagnostics::Problem;
 use crate::model::{At, Combine, Comparison, ENDED, Reading, Statistic};
@@ -43,6 +43,7 @@ pub(super) fn statistic(
 
 /// Reads a metric's value, or its excess over another metric.
 fn value(table: &Table<'_>, key: &'static str) -> Statistic {
+    forbid(table.node, &["x-range"], "needs `matches`");
     if let Some(bound) = bound(table) {
         return bound;
     }
@@ -85,6 +86,7 @@ pub(super) fn name(statistic: &Statistic) -> String {
             ..
         } => format!("{metric} increases"),
         Statistic::Trend { metric, .. } => format!("{metric} decreases"),
+        Statistic::Match(curve_match) => curve_match.curve.clone(),
         Statistic::Custom { check } => check.clone(),
     }
 }

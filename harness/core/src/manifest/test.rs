@@ -2,6 +2,7 @@
 
 use super::axes;
 use super::criterion;
+use super::curve::{CurveDraft, curve_match};
 use super::experiment::{ExperimentDraft, named};
 use super::keys::STATISTICS;
 use super::reader::{Node, Table, look_up};
@@ -47,6 +48,7 @@ pub(super) fn test<'a>(
     claim: Node<'a>,
     paper: Option<Node<'a>>,
     experiments: &[ExperimentDraft<'a>],
+    curves: &[CurveDraft<'a>],
 ) -> TestDraft<'a> {
     let node = table.node;
     let layers: Vec<Node<'a>> = [node, claim].into_iter().chain(paper).collect();
@@ -66,10 +68,13 @@ pub(super) fn test<'a>(
 
     let key = statistic_key(table);
     let draft = named(experiments, experiment);
-    let ((select, each), selection_valid) = node.problems.track(|| selection(node, claim));
-    let (statistic, statistic_valid) = node
-        .problems
-        .track(|| statistic::statistic(table, key?, draft));
+    let ((select, mut each), selection_valid) = node.problems.track(|| selection(node, claim));
+    let (statistic, statistic_valid) = node.problems.track(|| match key? {
+        "metric" if node.has("matches") => {
+            curve_match(table, curves, &select, &mut each).map(Statistic::Match)
+        }
+        key => statistic::statistic(table, key, draft),
+    });
     let criterion = statistic
         .as_ref()
         .and_then(|statistic| criterion::criterion(table, statistic));

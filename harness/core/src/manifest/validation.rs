@@ -1,5 +1,7 @@
 //! The steps from the text of a manifest to a valid [`Manifest`].
 
+use std::path::Path;
+
 use toml::de::{DeTable, DeValue};
 
 use super::overrides::AxisValues;
@@ -7,7 +9,7 @@ use super::paper::{self, Draft};
 use super::plugin::{self, ImportedData, Plugins};
 use super::reader::{Node, Problems};
 use super::rules::{self, Grids};
-use super::{details, extension, files};
+use super::{details, extension, files, points_text};
 use crate::diagnostics::{Diagnostics, MissingPlugin, Problem, Span, line_number};
 use crate::model::Manifest;
 
@@ -115,7 +117,7 @@ fn read_merged(
     let problems = Problems::default();
     let node = Node::file(root, &problems);
     files::check(node, text);
-    let mut draft = paper::draft(node, slug, options.plugins, options.imported);
+    let mut draft = paper::draft(node, text, slug, options.plugins, options.imported);
     if options.extension.is_some() {
         // These statements apply only to the paper's own grid and claims.
         draft.manifest.forget_own_grid();
@@ -182,9 +184,23 @@ fn merge_documents(texts: &[String]) -> Result<DeValue<'_>, Vec<Problem>> {
 fn diagnostics(files: &[(&str, &str)], problems: Vec<Problem>) -> Diagnostics {
     let (path, text) = files[0];
     let pieces = files::pieces(path, text);
+    let mut points = Vec::new();
+    for section in points_text::sections(text) {
+        let file = Path::new(path).with_file_name(section.name);
+        points.extend(
+            section
+                .quoted()
+                .map(|text| (file.display().to_string(), text)),
+        );
+    }
     let sources: Vec<_> = pieces
         .iter()
         .map(|(path, text)| (path.as_str(), *text))
+        .chain(
+            points
+                .iter()
+                .map(|(path, text)| (path.as_str(), text.as_str())),
+        )
         .chain(files[1..].iter().copied())
         .collect();
 
@@ -200,8 +216,8 @@ fn diagnostics(files: &[(&str, &str)], problems: Vec<Problem>) -> Diagnostics {
 
 /// Returns the default slug: the name of the file's folder, or else of the file.
 pub(super) fn default_slug(file: &str) -> &str {
-    let path = std::path::Path::new(file);
-    let folder = path.parent().and_then(std::path::Path::file_name);
+    let path = Path::new(file);
+    let folder = path.parent().and_then(Path::file_name);
     let name = folder.or_else(|| path.file_stem());
     name.and_then(std::ffi::OsStr::to_str).unwrap_or_default()
 }

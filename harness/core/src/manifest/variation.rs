@@ -163,7 +163,7 @@ const MAX_PANELS: usize = 4;
 
 /// Returns the axes that vary among the cells that a test reads as one.
 fn mixed_axes(spec: &ExperimentSpec, test: &Test, size: Size) -> BTreeSet<String> {
-    let along = along(&test.statistic);
+    let along = test.statistic.along();
     groups(spec, test, size)
         .iter()
         .flat_map(|group| std::iter::once(&group.points).chain(&group.against))
@@ -223,15 +223,6 @@ fn applies_to_all_cells(test: &Test) -> bool {
         Combine::Max => test.criterion.low.is_infinite(),
         Combine::Min => test.criterion.high.is_infinite(),
         _ => false,
-    }
-}
-
-/// Returns the axis along which a statistic reads its cells.
-fn along(statistic: &Statistic) -> Option<&str> {
-    match statistic {
-        Statistic::SlopeOverAxis { axis, .. } => Some(axis),
-        Statistic::Trend { axis, .. } => axis.as_deref(),
-        _ => None,
     }
 }
 
@@ -337,7 +328,7 @@ pub(super) fn missing_cells(spec: &ExperimentSpec, test: &Test, size: Size) -> O
         ));
     }
 
-    let axis = along(&test.statistic)?;
+    let axis = test.statistic.along()?;
     if groups
         .iter()
         .all(|group| has_two_numbers(&group.points, axis))

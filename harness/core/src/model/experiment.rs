@@ -196,6 +196,14 @@ pub enum Spacing {
 }
 
 impl Schedule {
+    /// Returns the first of [`Self::steps`], without listing them.
+    pub(crate) fn first_step(&self, last: u64) -> u64 {
+        match self.spacing {
+            Spacing::Every(stride) => self.steps(last.min(stride))[0],
+            Spacing::PerDecade(_) | Spacing::Points(_) => self.steps(last)[0],
+        }
+    }
+
     /// Returns the steps for a run of `last` steps. They increase strictly and end with `last`.
     pub fn steps(&self, last: u64) -> Vec<u64> {
         let mut steps: Vec<u64> = match self.spacing {

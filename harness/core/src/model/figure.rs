@@ -40,6 +40,10 @@ pub struct Figure {
     pub overlays: Vec<Overlay>,
     /// Reference lines.
     pub lines: Vec<ReferenceLine>,
+    /// The id of the published curve whose points it shows.
+    pub published: Option<String>,
+    /// The range to which the horizontal axis is cropped.
+    pub x_range: Option<(f64, f64)>,
     /// The minimum range of the horizontal axis.
     pub x_limits: Option<(f64, f64)>,
     /// The minimum range of the vertical axis.
@@ -112,4 +116,20 @@ pub struct TableSpec {
     pub metrics: Vec<String>,
     /// The filter that selects the cells to show.
     pub select: Selection,
+    /// The id of a published curve. The table then has a row for each of its points.
+    pub published: Option<String>,
+    /// The positions at which that curve is shown instead of its own.
+    pub at: Vec<f64>,
+}
+
+impl TableSpec {
+    /// The further columns of a table with a published curve: its value, and ours divided by it.
+    pub const PUBLISHED_COLUMNS: [&str; 2] = ["published", "ratio-to-published"];
+
+    /// Returns the names of the columns that follow the axes.
+    pub fn columns(&self) -> Vec<String> {
+        let further = self.published.iter().flat_map(|_| Self::PUBLISHED_COLUMNS);
+        let metrics = self.metrics.iter().cloned();
+        metrics.chain(further.map(str::to_owned)).collect()
+    }
 }

@@ -1,5 +1,6 @@
 //! Statistics, which reduce one replicate's runs to one number.
 
+use super::{CurveMatch, FigureX};
 use crate::axes::Axes;
 
 /// The prefix of an outcome metric: `outcome:diverged` is 1 for a cell that diverged, else 0.
@@ -81,6 +82,8 @@ pub enum Statistic {
         /// The reduction over several cells, if `points` is given.
         combine: Combine,
     },
+    /// A metric against a published curve: `metric = "name"` with `matches = "curve"`.
+    Match(CurveMatch),
     /// A statistic in the paper's own code: `statistic = "name"`.
     Custom {
         /// The name of one of the paper's checks.
@@ -94,7 +97,8 @@ impl Statistic {
         match self {
             Self::Slope { metric, .. }
             | Self::Bound { metric, .. }
-            | Self::Trend { metric, .. } => Some(metric),
+            | Self::Trend { metric, .. }
+            | Self::Match(CurveMatch { metric, .. }) => Some(metric),
             _ => Some(&self.reading()?.metric),
         }
     }
@@ -105,6 +109,19 @@ impl Statistic {
             Self::Value(reading)
             | Self::SlopeOverAxis { reading, .. }
             | Self::Compare { reading, .. } => Some(reading),
+            _ => None,
+        }
+    }
+
+    /// Returns the axis along which it reads its cells.
+    pub fn along(&self) -> Option<&str> {
+        match self {
+            Self::SlopeOverAxis { axis, .. } => Some(axis),
+            Self::Trend { axis, .. } => axis.as_deref(),
+            Self::Match(curve_match) => match &curve_match.published.x {
+                FigureX::Axis(axis) => Some(axis),
+                FigureX::Step | FigureX::Metric(_) => None,
+            },
             _ => None,
         }
     }

@@ -2,9 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use super::{
-    ExperimentSpec, Figure, FigureX, NativeArithmetic, Selection, Statistic, TableSpec, Test,
-};
+use super::{ExperimentSpec, Figure, FigureX, NativeArithmetic, Selection, TableSpec, Test};
 use crate::axes::Axes;
 use crate::size::Size;
 
@@ -93,14 +91,10 @@ impl TuningSpec {
 
     /// Returns the free axes of a test, on the side of a comparison that has these values.
     pub(crate) fn free_in_test(&self, test: &Test, side: &Axes) -> Vec<String> {
-        let along = match &test.statistic {
-            Statistic::SlopeOverAxis { axis, .. } => Some(axis),
-            Statistic::Trend { axis, .. } => axis.as_ref(),
-            _ => None,
-        };
         self.free_axes(|axis| {
             test.select.0.contains_key(axis)
-                || test.each.iter().chain(along).any(|name| name == axis)
+                || test.each.iter().any(|name| name == axis)
+                || test.statistic.along() == Some(axis)
                 || side.get(axis).is_some()
         })
     }

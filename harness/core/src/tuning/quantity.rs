@@ -70,6 +70,7 @@ pub const fn combine_of(statistic: &Statistic) -> Option<Combine> {
         Statistic::Slope { combine, .. }
         | Statistic::Bound { combine, .. }
         | Statistic::Trend { combine, .. } => Some(*combine),
+        Statistic::Match(_) => Some(Combine::Only),
         Statistic::Custom { .. } => None,
     }
 }

@@ -12,7 +12,7 @@ use harness_scheduler::{Datasets, par_map};
 
 use crate::error::{UsageError, unknown, usage_error};
 use crate::records::evidence;
-use crate::workspace::manifest_text::whole_manifest;
+use crate::workspace::manifest_text::{whole_manifest, with_included};
 use crate::workspace::outline::Outline;
 use crate::workspace::{Loaded, LoadedPaper, Project};
 
@@ -23,7 +23,7 @@ impl Project {
         let mut unreadable = Vec::new();
         for paper in self.named_papers(slugs)? {
             let file = self.manifest_file(paper.slug);
-            let text = whole_manifest(&file).unwrap_or_default();
+            let text = with_included(&file).unwrap_or_default();
             let is_runnable =
                 !paper.experiments.is_empty() || manifest::worker(&text, &self.tables()).is_some();
             match toml::from_str::<Outline>(&text) {

@@ -71,12 +71,15 @@ pub(crate) fn parts(manifest: &Manifest, size: Size) -> Vec<ReportPart<'_>> {
         }
 
         for table in &experiment.tables {
+            let published = manifest.curve_of_table(table);
+            let published = published.map(|curve| (&curve.data, &table.at).encoded());
             let part = ReportPart {
                 name: PartName::Table(format!("{}-{}", experiment.name, table.id)),
                 reduction: format!(
-                    "{} {}",
+                    "{} {}{}",
                     table.metrics.encoded(),
-                    experiment.axis_names().encoded()
+                    experiment.axis_names().encoded(),
+                    published.unwrap_or_default()
                 ),
                 maximised: maximised(&directions, &table.metrics),
                 sources: vec![(experiment, selected_points(experiment, &table.select, size))],

@@ -6,7 +6,8 @@ use anyhow::Result;
 use harness_core::Paper;
 use harness_core::claims::{Kind, Statistic, Test};
 use harness_core::manifest::{
-    Manifest, drop_controls, judge_apart, keep_readers, leave_untested, own_experiment, restrict,
+    ExperimentSpec, Manifest, drop_controls, judge_apart, keep_readers, leave_untested,
+    own_experiment, restrict,
 };
 
 use super::change::ManifestChange;
@@ -171,6 +172,9 @@ impl<'a> ManifestEditor<'a> {
 
     /// Restricts the manifest to the touched experiments, and adapts its figures and claims to the new grids.
     fn finish(mut self) -> Manifest {
+        for name in self.experiments_with_other_settings() {
+            self.manifest.drop_published_points(&name);
+        }
         self.focus_on_users_table();
         let Self {
             request,
@@ -200,6 +204,28 @@ impl<'a> ManifestEditor<'a> {
             drop_controls(&mut manifest, &self.original.paper, size);
         }
         manifest
+    }
+
+    /// Returns the experiments that no longer run the paper's own settings on its own data.
+    fn experiments_with_other_settings(&self) -> Vec<String> {
+        let is_same = |spec: &ExperimentSpec| {
+            self.original
+                .manifest
+                .experiment(&spec.name)
+                .is_some_and(|own| {
+                    (&own.runs, &own.axes, &own.cases, &own.datasets, &own.tuning)
+                        == (
+                            &spec.runs,
+                            &spec.axes,
+                            &spec.cases,
+                            &spec.datasets,
+                            &spec.tuning,
+                        )
+                })
+        };
+        let specs = self.manifest.experiments.iter();
+        let changed = specs.filter(|spec| !is_same(spec) || self.reads_users_table(&spec.name));
+        changed.map(|spec| spec.name.clone()).collect()
     }
 
     /// Drops the cells that do not read the user's table, and the comparisons that would compete with the question.

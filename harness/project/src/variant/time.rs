@@ -62,12 +62,14 @@ fn add_figures(spec: &mut ExperimentSpec, request: &ParsedRequest) {
 }
 
 /// Returns a figure with the time on its horizontal axis if it shows a curve, and otherwise on its vertical one.
-/// Predictions and reference lines are left out, because they are in other units.
+/// Predictions, reference lines and published points are left out, because they are in other units.
 fn in_seconds(model: Figure, is_curve: bool) -> Figure {
     let mut figure = Figure {
         id: format!("{}-{SECONDS}", model.id),
         overlays: Vec::new(),
         lines: Vec::new(),
+        published: None,
+        x_range: None,
         caption: String::new(),
         ..model
     };

@@ -6,22 +6,32 @@ use std::path::{Path, PathBuf};
 
 use harness_core::{manifest, user_file};
 
-/// Reads a manifest together with the files that it includes.
+use super::points_file;
+
+/// Reads a manifest together with the files that it includes, and its published points.
 pub(crate) fn whole_manifest(path: &Path) -> Result<String, String> {
+    manifest::join_points(with_included(path)?, |name| {
+        let rows = points_file::read(&path.with_file_name(name));
+        rows.map_err(|problem| format!("its published points in {name}: {problem}"))
+    })
+}
+
+/// Reads a manifest together with the files that it includes.
+pub(crate) fn with_included(path: &Path) -> Result<String, String> {
     manifest::join_files(manifest_text(path)?, |name| {
         let text = manifest_text(&path.with_file_name(name));
         text.map_err(|problem| format!("its included file {name}: {problem}"))
     })
 }
 
-/// Returns the paths of a manifest and of the files that it includes; `None` if it cannot be read.
+/// Returns the paths of all files that [`whole_manifest`] reads; `None` if the manifest cannot be read.
 pub(crate) fn manifest_paths(path: &Path) -> Option<Vec<PathBuf>> {
-    let mut paths = vec![path.to_owned()];
-    let joined: Result<String, ()> = manifest::join_files(manifest_text(path).ok()?, |name| {
-        paths.push(path.with_file_name(name));
-        Ok(String::new())
-    });
-    joined.is_ok().then_some(paths)
+    let text = with_included(path).ok()?;
+    let files = manifest::split_files(&text)
+        .into_iter()
+        .map(|(name, _)| name);
+    let names = files.chain(manifest::points_files(&text));
+    Some(names.map(|name| path.with_file_name(name)).collect())
 }
 
 /// Reads one file of a manifest as UTF-8.

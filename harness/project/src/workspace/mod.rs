@@ -16,6 +16,7 @@ pub mod outline;
 mod papers;
 mod paths;
 pub(crate) mod plugin;
+mod points_file;
 pub(crate) mod processor;
 pub(crate) mod provenance;
 pub(crate) mod release;

@@ -14,10 +14,10 @@ use crate::frames::row_axes;
 use crate::results::Results;
 
 impl Results<'_> {
-    /// Returns the frames `claims`, `parts`, `figures` and `tables`.
+    /// Returns the frames `claims`, `parts`, `figures` and `tables`, and `published` if the paper has such points.
     pub fn frames(&self) -> BTreeMap<&'static str, DataFrame> {
         let real = &self.manifest.real_axes;
-        let mut frames = BTreeMap::from(claim_tables(self));
+        let mut frames = BTreeMap::from_iter(claim_tables(self));
         frames.insert("figures", with_real_axes(self.figures_frame(), real));
         frames.insert("tables", with_real_axes(self.tables_frame(), real));
         frames

@@ -124,13 +124,15 @@ pub fn export_as(
     Ok(files)
 }
 
-/// Returns the measurements of the claims, and their evaluated parts.
-fn claim_tables(results: &Results<'_>) -> [(&'static str, DataFrame); 2] {
+/// Returns the measurements of the claims, their evaluated parts, and any published points.
+fn claim_tables(results: &Results<'_>) -> Vec<(&'static str, DataFrame)> {
     let findings = results.claims.iter().map(|claim| &claim.finding);
-    [
+    let mut tables = vec![
         ("claims", claims::frame(&results.report.measurements)),
         ("parts", claims::parts(findings, &results.warnings())),
-    ]
+    ];
+    tables.extend(Some("published").zip(results.published_frame()));
+    tables
 }
 
 /// Returns a paper's grids, with the settings that an experiment, its kind of report or `[own-data]` have tuned.

@@ -1,5 +1,6 @@
 //! Builds a plot from the rows of a figure's CSV file.
 
+use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
 
 use harness_core::axes::Axes;
@@ -44,7 +45,8 @@ impl Plot {
         styles: &Styles,
     ) -> Self {
         let manifest = names.manifest;
-        let rows = &*sweep::with_further_panels(figure, rows);
+        let rows = &*cropped(figure, sweep::with_further_panels(figure, rows));
+        let published = manifest.curve_of_figure(figure);
         let (x_log, y_log) = log_axes(figure, rows);
         let distinct: BTreeSet<&str> = rows.iter().map(|row| row.series.as_str()).collect();
         let mut series: Vec<(String, &str)> = distinct
@@ -71,7 +73,7 @@ impl Plot {
                 .collect();
             panel.curves.extend(lines);
         }
-        if figure.further_panels.is_empty() {
+        if figure.further_panels.is_empty() && published.is_none() {
             merge_equal_panels(&mut panels);
         }
 
@@ -84,7 +86,7 @@ impl Plot {
             y_label: label_or(&figure.y_label, experiment, &figure.y),
             x_log,
             y_log,
-            x_limits: figure.x_limits,
+            x_limits: figure.x_range.or(figure.x_limits),
             y_limits: figure.y_limits,
             x_values: preferred_ticks(figure, rows),
             is_over_steps: matches!(figure.x, FigureX::Step),
@@ -125,9 +127,20 @@ impl Plot {
         if !is_of_target {
             cut_outliers(&mut plot);
         }
-        divide_by_prediction(&mut plot);
+        match published {
+            Some(curve) => plot.add_published(curve, figure, &experiment.name),
+            None => divide_by_prediction(&mut plot),
+        }
         plot
     }
+}
+
+/// Removes the rows outside a figure's `x-range`.
+fn cropped<'a>(figure: &Figure, mut rows: Cow<'a, [FigureRow]>) -> Cow<'a, [FigureRow]> {
+    if let Some((low, high)) = figure.x_range {
+        rows.to_mut().retain(|row| (low..=high).contains(&row.x));
+    }
+    rows
 }
 
 /// Removes the start of each run if it has cost nothing yet. No reader expects it on a logarithmic axis.
@@ -272,10 +285,13 @@ fn panel(names: Names<'_>, figure: &Figure, text: &str, curves: Vec<Curve>) -> P
         (Some(axis), Ok(value)) => (names.setting(axis, &value), names.quantity(axis, &value)),
         _ => (text.to_owned(), text.to_owned()),
     };
+    let axis = figure.panels.as_ref().zip(decode_value(text).ok());
     Panel {
         title,
         value,
+        axes: axis.map_or_else(Axes::new, |(axis, value)| Axes::new().with(axis, value)),
         curves,
+        published: Vec::new(),
     }
 }
 

@@ -14,6 +14,9 @@ const MARKERS: usize = 7;
 /// Half the height of the stroke at each end of a horizontal bar.
 const CAP: f64 = 4.0;
 
+/// The style of a published point, through which our line stays visible.
+const HOLLOW: &str = "fill-opacity:.55;stroke-width:1.5";
+
 /// Draws a plot. A positive `distance` thins the curves to their extremes within that many pixels.
 pub(crate) fn scene(plot: &Plot, layout: &Layout, distance: f64) -> Scene {
     let mut scene = Scene {
@@ -36,8 +39,10 @@ pub(crate) fn scene(plot: &Plot, layout: &Layout, distance: f64) -> Scene {
     }
 
     for (panel, frame) in plot.panels.iter().zip(&layout.panels) {
+        draw_tolerance(&mut scene, plot, frame);
         draw_axes(&mut scene, frame);
         draw_curves(&mut scene, plot, panel, frame, distance);
+        draw_published(&mut scene, plot, panel, frame, distance);
         for (index, words) in frame.title.iter().rev().enumerate() {
             let middle = frame.area.x + frame.area.width / 2.0;
             let middle = centre_inside(middle, text_width(words), scene.width);
@@ -169,6 +174,14 @@ fn draw_curves(scene: &mut Scene, plot: &Plot, panel: &Panel, frame: &PanelFrame
             draw_points(scene, &pieces.concat(), style);
         } else {
             draw_median(scene, &pieces, style, stroke(plot, curve.series));
+            // Beside published points, our own markers would be taken for theirs.
+            let has_published = panel.published.iter().any(|it| it.series == curve.series);
+            if !has_published
+                || !curve.x_bands.is_empty()
+                || pieces.iter().any(|piece| piece.len() == 1)
+            {
+                draw_some_markers(scene, &pieces, style);
+            }
         }
         let path = divergence_marks(plot, curve, frame, &mut crosses);
         scene.path(format!("cross {}", colour(style)), path);
@@ -183,6 +196,37 @@ fn draw_curves(scene: &mut Scene, plot: &Plot, panel: &Panel, frame: &PanelFrame
                 .collect();
             scene.path(overlay_class(overlay, style(curve)), path);
         }
+    }
+}
+
+/// Shades the vertical range that meets a criterion.
+fn draw_tolerance(scene: &mut Scene, plot: &Plot, frame: &PanelFrame) {
+    if let Some((low, high)) = plot.tolerance_band {
+        let [bottom, top] = [low, high].map(|end| frame.y.clamped_pixel(end));
+        let (left, right) = (frame.area.x, frame.area.right());
+        scene.path(
+            "good",
+            line([(left, top), (right, top), (right, bottom), (left, bottom)]) + "Z",
+        );
+    }
+}
+
+/// Draws the published points as hollow markers, in front of our curves and in their colours.
+fn draw_published(
+    scene: &mut Scene,
+    plot: &Plot,
+    panel: &Panel,
+    frame: &PanelFrame,
+    distance: f64,
+) {
+    for curve in &panel.published {
+        let style = curve.series.map(|series| plot.series[series].look);
+        let points = pieces(curve, frame, distance).concat();
+        let markers = points
+            .iter()
+            .map(|point| marker(style.unwrap_or(0), point.x, point.y));
+        let class = style.map_or_else(|| "open".to_owned(), |it| format!("open {}", colour(it)));
+        scene.styled_path(class, HOLLOW, markers.collect());
     }
 }
 
@@ -220,7 +264,7 @@ fn horizontal_bar(point: &Point) -> String {
     caps.chain([line([(left.x, y), (right.x, y)])]).collect()
 }
 
-/// Draws a curve's median and its markers.
+/// Draws a curve's median.
 fn draw_median(scene: &mut Scene, pieces: &[Vec<Point>], style: usize, stroke: &str) {
     let mut path = String::new();
     for piece in pieces {
@@ -232,7 +276,10 @@ fn draw_median(scene: &mut Scene, pieces: &[Vec<Point>], style: usize, stroke: &
         }
     }
     scene.styled_path(format!("line {}", colour(style)), stroke, path);
+}
 
+/// Draws markers at a few of a curve's points.
+fn draw_some_markers(scene: &mut Scene, pieces: &[Vec<Point>], style: usize) {
     let points: Vec<&Point> = pieces.iter().flatten().collect();
     let every = points.len().div_ceil(MARKERS).max(1);
     // Offset the markers of each series, so that coinciding curves stay visible.
@@ -379,9 +426,16 @@ fn draw_sample(scene: &mut Scene, plot: &Plot, entry: LegendEntry, left: f64, y:
             if !plot.is_unconnected(Some(series)) {
                 scene.styled_path(format!("line {}", colour(style)), stroke, piece);
             }
-            scene.path(format!("mark {}", colour(style)), marker(style, middle, y));
+            let mut published = plot.panels.iter().flat_map(|panel| &panel.published);
+            let (class, declarations) = match published.find(|it| it.series == Some(series)) {
+                Some(_) if !plot.is_unconnected(Some(series)) => ("open", HOLLOW),
+                _ => ("mark", ""),
+            };
+            let class = format!("{class} {}", colour(style));
+            scene.styled_path(class, declarations, marker(style, middle, y));
         }
         LegendEntry::Overlay(overlay) => scene.path(overlay_class(overlay, None), piece),
+        LegendEntry::Published => scene.styled_path("open", HOLLOW, marker(0, middle, y)),
         LegendEntry::Ended => scene.path("cross", cross(middle, y)),
     }
 }

@@ -1,7 +1,7 @@
 //! The layout of a figure.
 
 use super::end_labels;
-use super::plot::{Panel, Plot};
+use super::plot::{PUBLISHED, Panel, Plot};
 use super::range::{Ranges, horizontal, vertical};
 use super::scale::{Scale, Tick};
 use super::scene::{LINE_HEIGHT, Rectangle, STRETCH, WIDE, WIDTH, widest, wrapped};
@@ -70,6 +70,8 @@ pub(crate) enum LegendEntry {
     Series(usize),
     /// An overlay, by index.
     Overlay(usize),
+    /// The hollow marker of the paper's own points.
+    Published,
     /// The cross that marks where runs ended.
     Ended,
 }
@@ -85,6 +87,7 @@ impl LegendEntry {
         match self {
             Self::Series(number) => &plot.series[*number].name,
             Self::Overlay(number) => &plot.overlays[*number],
+            Self::Published => PUBLISHED,
             Self::Ended if plot.is_of_target => "did not reach the target",
             Self::Ended if plot.may_miss_target() => "diverged, or target not reached",
             Self::Ended => "diverged, or far beyond",
@@ -384,7 +387,7 @@ impl PanelGrid {
     }
 }
 
-/// Returns the legend entries: the series if there are several, the overlays and the cross.
+/// Returns the legend entries: the series if there are several, the overlays, the published points and the cross.
 fn entries(plot: &Plot) -> Vec<LegendEntry> {
     let series = (0..plot.series.len()).filter(|number| !plot.series[*number].name.is_empty());
     let overlays = (0..plot.overlays.len()).filter(|overlay| {
@@ -400,6 +403,7 @@ fn entries(plot: &Plot) -> Vec<LegendEntry> {
     series
         .map(LegendEntry::Series)
         .chain(overlays.map(LegendEntry::Overlay))
+        .chain(plot.has_published().then_some(LegendEntry::Published))
         .chain(has_ended.then_some(LegendEntry::Ended))
         .collect()
 }

@@ -34,6 +34,7 @@ fn horizontal_extent(plot: &Plot, panel: &Panel) -> Option<Range> {
     let drawn = panel
         .curves
         .iter()
+        .chain(&panel.published)
         .flat_map(|curve| &curve.points)
         .filter(|(_, y)| coordinate(y.median, plot.y_log).is_some())
         .map(|(x, _)| *x);
@@ -79,7 +80,7 @@ fn median_extent(plot: &Plot, curve: &Curve) -> Option<Range> {
     )
 }
 
-/// Returns the range of all measured medians. Bands and overlays extend it by at most half, so that an outlier or a
+/// Returns the range of all medians and published points. Bands and overlays extend it by at most half, so that an outlier or a
 /// loose bound cannot flatten the curves. An overlay that would be entirely invisible is shown in full.
 fn vertical_extent(plot: &Plot, panel: &Panel) -> Option<Range> {
     let overlays = panel
@@ -89,6 +90,7 @@ fn vertical_extent(plot: &Plot, panel: &Panel) -> Option<Range> {
         .filter_map(|curve| median_extent(plot, curve));
     let medians = panel
         .measured()
+        .chain(&panel.published)
         .filter_map(|curve| median_extent(plot, curve));
     let Some((low, high)) = union(medians) else {
         return union(overlays);

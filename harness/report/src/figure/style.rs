@@ -65,6 +65,12 @@ impl Styles {
     }
 }
 
+impl FromIterator<(String, usize)> for Styles {
+    fn from_iter<I: IntoIterator<Item = (String, usize)>>(styles: I) -> Self {
+        Self(styles.into_iter().collect())
+    }
+}
+
 /// Chooses a style that is not `taken`. It prefers a colour that cannot be confused with those, and then a rare one.
 fn choose_style(assigned: &BTreeMap<String, usize>, taken: &BTreeSet<usize>) -> usize {
     let is_free = |style: &usize| !taken.contains(style);

@@ -4,6 +4,7 @@
 //! keep a row's role in the name of its metric. Here each of these meanings has its own column.
 
 mod figures;
+mod published;
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -26,8 +27,15 @@ use crate::{own_data, sweep, tuning};
 pub type Frames = BTreeMap<&'static str, DataFrame>;
 
 /// The frames that a paper's run can have. Only these and the [`PLUGIN_FRAMES`] are written and removed.
-const NAMES: [&str; 7] = [
-    "claims", "parts", "figures", "tables", "sweep", "tuning", "methods",
+const NAMES: [&str; 8] = [
+    "claims",
+    "parts",
+    "figures",
+    "tables",
+    "published",
+    "sweep",
+    "tuning",
+    "methods",
 ];
 
 impl Results<'_> {
@@ -65,6 +73,7 @@ impl Results<'_> {
             ("figures", figures_frame(self, Vec::new())),
             ("tables", self.declared_tables()),
         ]);
+        frames.extend(Some("published").zip(self.published_frame()));
         frames.extend(Some("sweep").zip(sweep::frame(&self.report)));
         frames.extend(Some("tuning").zip(tuning::frame(self)));
         frames.extend(Some("methods").zip(own_data::frame(self, runs)));

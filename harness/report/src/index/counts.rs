@@ -8,6 +8,7 @@ use minijinja::{Value, context};
 
 use crate::held_out::Summary;
 use crate::page::{is_matched, sources};
+use crate::published::{count_agreements, noun};
 use crate::results::Results;
 
 /// Returns the counts of sources, statements, main claims, published numbers, second runs and held-out problems.
@@ -35,7 +36,15 @@ pub(super) fn counts(papers: &[&Results<'_>]) -> Value {
         matches.extend(rows.filter_map(|row| is_matched(results, row)));
     }
 
+    let figures: Vec<_> = papers
+        .iter()
+        .flat_map(|results| results.repeated_figures())
+        .collect();
+
     context! {
+        figures => figures.len(),
+        figure_noun => noun(&figures),
+        figure_results => count_agreements(&figures, |_| String::new()),
         papers => papers.len(),
         full_texts => resting_on(Basis::FullText),
         recalled => resting_on(Basis::Recalled),

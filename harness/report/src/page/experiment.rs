@@ -231,7 +231,8 @@ fn table_view(
     Some(context! {
         title => escape_markdown(spec.title.trim_end_matches('.')),
         axes => Value::from_iter(axes),
-        metrics => &spec.metrics,
+        metrics => spec.columns(),
+        published => results.describe_table(experiment, spec).as_deref().map(escape_markdown),
         rows => rows.iter().map(Value::from_iter).collect::<Value>(),
         // Whether it is long enough to be folded away.
         long => rows.len() > LONG_TABLE,
@@ -245,13 +246,13 @@ fn table_cells(
     spec: &TableSpec,
     table: &TableRows,
 ) -> (Vec<String>, Vec<Vec<String>>) {
-    let axes = varying_axes(table);
+    let (axes, columns) = (varying_axes(table), spec.columns());
     let rows = table.rows.chunk_by(|a, b| a.axes == b.axes).map(|rows| {
         let values = axes.iter().map(|name| {
             let value = rows[0].axes.get(name);
             value.map_or_else(String::new, |value| escape_literal(&value.to_string()))
         });
-        let numbers = spec.metrics.iter().map(|metric| {
+        let numbers = columns.iter().map(|metric| {
             let row = rows.iter().find(|row| row.metric == *metric);
             match row {
                 Some(row) if experiment.is_target(metric) => costs(&row.y),

@@ -8,8 +8,26 @@ use super::experiment::replicates;
 use crate::names::Medium;
 use crate::results::Results;
 
-/// Says what the lines and bands of a figure stand for.
+/// Says what the lines, bands and published points of a figure stand for.
 pub(crate) fn explain_lines(
+    results: &Results<'_>,
+    experiment: &ExperimentSpec,
+    figure: &Figure,
+    rows: &[FigureRow],
+    medium: Medium<'_>,
+) -> String {
+    let ours = explain_runs(results, experiment, figure, rows, medium);
+    match results.manifest.curve_of_figure(figure) {
+        Some(curve) => format!(
+            "{ours} {}",
+            results.describe_curve(curve, &experiment.name, "Hollow markers")
+        ),
+        None => ours,
+    }
+}
+
+/// Says what the lines and bands of a figure stand for.
+fn explain_runs(
     results: &Results<'_>,
     experiment: &ExperimentSpec,
     figure: &Figure,

@@ -12,6 +12,7 @@ mod numbers;
 mod paper;
 mod plots;
 mod prose;
+mod published;
 mod row;
 mod sheet;
 mod statements;
@@ -150,7 +151,7 @@ fn render_plots(
         tuned_values => crate::tuned_values(manifest, size, &results.report),
         claims => &claims,
         experiments => &experiments,
-        ..tuning::warnings_view(results)
+        ..context! { ..tuning::warnings_view(results), ..published::figures_view(results) }
     };
     let mut renderer = Renderer {
         results,
@@ -305,9 +306,10 @@ impl Renderer<'_> {
         }
 
         let figure = self.add_claim_figure(claim)?;
+        let differences = self.add_differences(claim, finding)?;
         let rerun = commands::for_claim(self.results, claim);
         let sources = Value::from_iter(self.results.source_files_of(claim));
-        let data = context! { claim => view, rerun, sources, figure, is_drawn => scene.is_some() };
+        let data = context! { claim => view, rerun, sources, figure, differences, is_drawn => scene.is_some() };
         self.add_page(&format!("claims/{}.md", claim.id), "claim.md", data)
     }
 

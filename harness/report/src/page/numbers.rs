@@ -109,8 +109,8 @@ fn replicates(manifest: &Manifest, claim: &Claim, finding: &Finding, rows: &[Mea
 
     let panels = worst_parts(claim, finding).into_iter().map(|part| Panel {
         title: text::part_name(manifest, part, str::to_owned),
-        value: String::new(),
         curves: part_curves(part, &series, rows),
+        ..Panel::default()
     });
 
     Plot {

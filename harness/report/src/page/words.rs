@@ -23,6 +23,7 @@ pub(crate) use self::references::{fill_in_caption, fill_in_numbers};
 use super::text;
 use crate::figure::axes_label;
 use crate::number::{magnitude, round_to_precision, rounded, significant, with_limits};
+use crate::published::describe_tolerance;
 use crate::templates::{escape_literal, escape_markdown, escape_outside_code};
 
 /// The maximum number of digits of a measured number in a sentence.
@@ -83,6 +84,10 @@ pub(super) fn measured_under_name(
                 _ => "against the best baseline".to_owned(),
             });
         }
+    }
+
+    if test.statistic.curve_match().is_some() && part.state != PartState::Undecided {
+        notes.push("the largest difference".to_owned());
     }
 
     // Name the group if there are several.
@@ -163,6 +168,11 @@ fn measured(manifest: &Manifest, test: &Test, part: &Part) -> String {
     }
 
     let number = format_estimate(manifest, part, &Format::Plain);
+    if let Some(curve_match) = test.statistic.curve_match() {
+        let is_ratio = curve_match.tolerance.is_ratio();
+        let relation = if is_ratio { "times" } else { "from" };
+        return format!("{number} {relation} the published value");
+    }
     match unit(manifest, test) {
         Some(unit) => format!("{number} {}", escape_markdown(unit)),
         None => number,
@@ -271,6 +281,12 @@ fn criterion_text(test: &Test, criterion: &Criterion) -> String {
                 }
                 _ => format!("not {side} its bound"),
             }
+        }
+        (None, Statistic::Match(curve_match)) => {
+            format!(
+                "within {} at every point",
+                describe_tolerance(curve_match.tolerance)
+            )
         }
         (None, statistic) if is_outcome(statistic) => "yes".to_owned(),
         (None, _) => format_criterion(&Format::Plain, criterion),

@@ -84,6 +84,8 @@ fn pools<'a>(statistic: &Statistic, points: &'a [Axes]) -> Vec<(Vec<&'a Axes>, b
                 (baselines, is_tuned || denominators.len() > 1),
             ]
         }
+        // A published curve may show a method that fails.
+        Statistic::Match(_) => Vec::new(),
         // A paper's own statistic may tune over its cells.
         Statistic::Custom { .. } => vec![(points.iter().collect(), true)],
     }

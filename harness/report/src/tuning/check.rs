@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use harness_core::claims::{
-    Claim, Combine, Concern, Finding, Part, PartState, Statistic, Test, Verdict, tuned_parts,
+    Claim, Combine, Concern, Finding, Part, PartState, Test, Verdict, tuned_parts,
 };
 use harness_core::manifest::{ExperimentSpec, Manifest};
 use harness_core::tuning::{Pool, combine_of};
@@ -243,11 +243,7 @@ impl<'a> Check<'a> {
         if combine == Combine::Only || claim.is_one_line {
             return None;
         }
-        let along = match &test.statistic {
-            Statistic::SlopeOverAxis { axis, .. } => Some(axis.as_str()),
-            Statistic::Trend { axis, .. } => axis.as_deref(),
-            _ => None,
-        };
+        let along = test.statistic.along();
         let has_single_cells = |pools: &Vec<Pool>| {
             let groups: BTreeSet<Axes> = pools.iter().map(|pool| pool[0].only(along)).collect();
             groups.len() == pools.len()

@@ -140,7 +140,12 @@ pub(in crate::manifest) static TEST: Form = Form {
             "[\"graph\", \"nodes\"]"),
         required("estimand", ESTIMAND, "What is estimated from the replicates.", "{ share = 0.9 }")
             .unless("the claim or `[defaults]` gives it"),
-        optional("within", List(&Number), "Both ends, included.", "[-1.1, -0.9]").with(WITH_LIMITS),
+        optional("matches", Name, "A [curve](#curve) that the metric must match. Each of its points is one part, and \
+             needs no `each`.", "\"figure-3b\"").with(&["metric"]),
+        optional("x-range", List(&Number), "The positions of the points that `matches` compares.", "[10, 50]")
+            .or("all").with(&["metric"]),
+        optional("within", Either(&[List(&Number), Line, Number]), "Both ends, included. With `matches`, a tolerance: \
+             \"15 %\", a factor such as \"2x\", or a difference such as 0.01.", "[-1.1, -0.9]").with(WITH_LIMITS),
         optional("at-least", BOUND, "The lower end, included; or a metric, which must be reached.",
             "0.5").with(WITH_LIMITS),
         optional("at-most", BOUND, "The upper end, included; or a bounding metric, over which the largest \

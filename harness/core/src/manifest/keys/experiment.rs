@@ -138,6 +138,7 @@ pub(in crate::manifest) static FIGURE: Form = Form {
         optional("y-scale", SCALE, "The scale.", "\"linear\"").or("log, or linear if that would hide data"),
         optional("x-limits", LIMITS, "The minimum x range.", "[1, 1e4]")
             .or("the data's range"),
+        optional("x-range", LIMITS, "The range to which x is cropped.", "[1, 50]").or("all"),
         optional("y-limits", LIMITS, "The minimum y range. If it equals `x-limits` on one linear panel, the x range is \
              extended to give both axes the same scale.",
             "[1e-8, 1]").or("the data's range"),
@@ -152,6 +153,7 @@ pub(in crate::manifest) static FIGURE: Form = Form {
             "{ bound = \"Theorem 4\" }"),
         optional("lines", List(&Table(&LINE)), "Reference lines.",
             "[{ coefficient = 2, exponent = -0.5, label = \"2/√t\" }]"),
+        optional("published", Name, "A [curve](#curve) whose points are drawn as hollow markers.", "\"figure-3b\""),
         optional("caption", Text, "The caption.", "\"Both orders.\""),
     ],
 };
@@ -176,5 +178,8 @@ pub(in crate::manifest) static TABLE: Form = Form {
         required("title", Text, "The title.", "\"At the end\""),
         required("metrics", OneOrMore(&Name), "The columns.", "[\"loss\", \"gap\"]"),
         optional("where", WHERE, "The cells shown.", "{ graph = \"path\" }").or("all"),
+        optional("published", Name, "A [curve](#curve). Each row then has one of its points, our value there, and their ratio.",
+            "\"figure-3b\""),
+        optional("at", List(&Number), "The positions at which both curves are read.", "[1, 10, 50]").or("the published ones"),
     ],
 };

@@ -3,6 +3,7 @@
 mod answers;
 mod control;
 mod coverage;
+mod curve;
 mod documented;
 mod evidence;
 mod experiment;
@@ -51,6 +52,7 @@ pub(super) fn check(draft: &Draft<'_>, grids: &Grids, is_used: impl Fn(&String) 
             check_claim(draft, grids, claim);
         }
     }
+    curve::check(draft, grids, is_used);
 }
 
 /// Checks the statements, the held-out problems and the texts, which only the paper's page needs.

@@ -20,7 +20,18 @@ pub(super) fn check(draft: &TestDraft<'_>, subject: Subject<'_>) {
     let node = draft.node;
 
     let ((), each_valid) = node.problems.track(|| {
-        selection::axes(subject, &test.each, draft.locate("each"));
+        // The axes of a curve's file are checked with that file.
+        let location = draft.locate("each");
+        let written = if location.key == "each" {
+            location.items().len()
+        } else {
+            0
+        };
+        selection::axes(
+            subject,
+            &test.each[..written.min(test.each.len())],
+            location,
+        );
     });
     let selected = selection::selection(subject, &test.select, &draft.wheres(), node);
     check_replicates(draft, subject);
@@ -66,7 +77,7 @@ fn check_cells(draft: &TestDraft<'_>, subject: Subject<'_>) {
             denominators,
             ..
         } => check_comparison(draft, subject, reading.combine, numerator, denominators),
-        Statistic::Custom { .. } => {}
+        Statistic::Match(_) | Statistic::Custom { .. } => {}
     }
 }
 
@@ -129,7 +140,7 @@ fn check_metrics(draft: &TestDraft<'_>, subject: Subject<'_>) {
             let usage = if axis.is_some() { Use::Any } else { Use::Curve };
             check(metric, key, usage);
         }
-        Statistic::Custom { .. } => {}
+        Statistic::Match(_) | Statistic::Custom { .. } => {}
     }
 }
 

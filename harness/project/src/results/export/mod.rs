@@ -9,7 +9,7 @@ use std::time::SystemTime;
 
 use anyhow::Result;
 use chrono::{DateTime, Utc};
-use harness_core::manifest::split_files;
+use harness_core::manifest::{split_files, split_points};
 use harness_core::tuning::is_pilot;
 use harness_core::{Cell, RunTable, Size};
 use harness_report::latex::Document;
@@ -309,10 +309,13 @@ fn write(folder: &Path, files: &Files, cells: usize) -> Result<Exported> {
     })
 }
 
-/// Returns the manifest and the project's licence files.
+/// Returns the manifest, its published points and the project's licence files.
 fn documents(project: &Project, manifest: &str) -> Result<Files> {
     let parts = split_files(manifest).into_iter();
     let mut files: Files = parts.map(|(name, text)| (name, text.into())).collect();
+    for (name, rows) in split_points(manifest) {
+        files.insert(name.to_owned(), harness_formats::csv::write_texts(rows));
+    }
     for entry in fs::read_dir(&project.root)?.flatten() {
         let name = entry.file_name().to_string_lossy().into_owned();
         if name.starts_with("LICENSE") && entry.path().is_file() {

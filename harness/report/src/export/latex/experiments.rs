@@ -182,7 +182,7 @@ impl Experiment<'_> {
         let caption = self.table_caption(&spec.title, &spec.metrics, declared.note);
         let mut header = declared.headings;
         let axes = header.len();
-        header.extend(spec.metrics.iter().map(|metric| medium.metric(metric)));
+        header.extend(spec.columns().iter().map(|metric| medium.metric(metric)));
         table(&caption, header, axes, declared.rows)
     }
 

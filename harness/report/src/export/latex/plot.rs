@@ -6,12 +6,15 @@ use std::fmt::Write as _;
 use super::axis::Axis;
 use super::caption;
 use super::text::{escape, escape_with_code_spans};
-use crate::figure::{Curve, Panel, Plot, Weight, horizontal, thinning, vertical};
+use crate::figure::{Curve, PUBLISHED, Panel, Plot, Weight, horizontal, thinning, vertical};
 use harness_formats::summaries::Summary;
 
 /// The number of colours that the preamble defines.
 const COLOURS: usize = 8;
 const MARKS: [&str; 7] = ["*", "square*", "triangle*", "diamond*", "x", "o", "+"];
+const HOLLOW_MARKS: [&str; 7] = [
+    "o", "square", "triangle", "diamond", "pentagon", "o", "square",
+];
 const DASHES: [&str; 3] = ["dashed", "dotted", "dashdotted"];
 const MARKS_PER_CURVE: usize = 8;
 const PANELS_PER_FLOAT: usize = 6;
@@ -61,7 +64,11 @@ impl LinePlot {
                 // The last point is kept in addition.
                 text.push_str(&thinning(max_points + 1));
             }
-            source.push_str(&legend(plot, curves));
+            source.push_str(&legend(
+                plot,
+                curves,
+                panels.iter().any(|it| !it.published.is_empty()),
+            ));
             source.push_str(&caption(&text, label, float));
             source.push_str("\\end{figure}\n");
         }
@@ -138,11 +145,31 @@ fn picture(plot: &Plot, panel: &Panel, x: Axis, y: Axis, max_points: usize) -> S
             .iter()
             .map(|(x, value)| (x, y.point(value.median).unwrap_or_else(|| "nan".to_owned())));
 
+        // Beside published points, our own marks would be taken for theirs.
+        let has_published = panel.published.iter().any(|it| it.series == curve.series);
+        let marks = if is_line && has_published && visible.len() > 1 {
+            "mark=none".to_owned()
+        } else {
+            format!("mark repeat={repeat}")
+        };
         let _ = writeln!(
             lines,
-            "\\addplot[{}, mark repeat={repeat}] {};",
+            "\\addplot[{}, {marks}] {};",
             style(plot, curve.series, curve.overlay),
             coordinates(medians)
+        );
+    }
+
+    for curve in &panel.published {
+        let points = thinned(&curve.points, max_points);
+        let points =
+            points.filter_map(|(position, value)| x.point(*position).zip(y.point(value.median)));
+        let points: Vec<(String, String)> = points.collect();
+        let points = coordinates(points.iter().map(|(x, y)| (x, y.clone())));
+        let _ = writeln!(
+            lines,
+            "\\addplot[{}] {points};",
+            published_style(plot, curve.series)
         );
     }
 
@@ -209,8 +236,19 @@ fn style(plot: &Plot, series: Option<usize>, overlay: Option<usize>) -> String {
     )
 }
 
+/// Published points are hollow marks in the colour of their series.
+fn published_style(plot: &Plot, series: Option<usize>) -> String {
+    let (colour, mark) = (colour(plot, series), hollow_mark(plot, series));
+    format!("only marks, semithick, mark size=2pt, {colour}, mark={mark}")
+}
+
+fn hollow_mark(plot: &Plot, series: Option<usize>) -> &'static str {
+    let style_index = series.map_or(0, |index| plot.series[index].look);
+    HOLLOW_MARKS[style_index % HOLLOW_MARKS.len()]
+}
+
 /// Sets the legend as a paragraph below the panels, where it wraps and covers no curve.
-fn legend<'a>(plot: &Plot, curves: impl Iterator<Item = &'a Curve>) -> String {
+fn legend<'a>(plot: &Plot, curves: impl Iterator<Item = &'a Curve>, has_published: bool) -> String {
     let entries = curves.map(|curve| match curve.overlay {
         Some(_) => (curve.overlay, None),
         None => (None, curve.series),
@@ -227,11 +265,25 @@ fn legend<'a>(plot: &Plot, curves: impl Iterator<Item = &'a Curve>) -> String {
             (_, name) => name,
         };
 
+        let mut style = style(plot, series, overlay);
+        let mut published = plot.panels.iter().flat_map(|panel| &panel.published);
+        if overlay.is_none()
+            && !plot.is_unconnected(series)
+            && published.any(|it| it.series == series)
+        {
+            style.extend([", mark=", hollow_mark(plot, series)]);
+        }
         let _ = writeln!(
             source,
-            "\\tikz[baseline=-0.6ex]\\draw[{}, mark indices=2] plot coordinates \
+            "\\tikz[baseline=-0.6ex]\\draw[{style}, mark indices=2] plot coordinates \
              {{(0,0) (0.3,0) (0.6,0)}};~{name}\\qquad",
-            style(plot, series, overlay),
+        );
+    }
+    if has_published {
+        let style = published_style(plot, None);
+        let _ = writeln!(
+            source,
+            "\\tikz[baseline=-0.6ex]\\draw[{style}] plot coordinates {{(0,0)}};~{PUBLISHED}"
         );
     }
     source + "\\par}\n"

@@ -366,6 +366,11 @@ fn part_of(results: &Results<'_>, quantity: &Quantity, format: &Format) -> Optio
         return None;
     };
     let test = declared_test(results, claim, test)?;
+    if let Some(curve_match) = test.statistic.curve_match() {
+        let parts = results.finding(claim)?.parts.iter();
+        let parts = parts.filter(|part| part.test == test.name && grid::has(&part.group, group));
+        return curve_match.furthest(parts).cloned();
+    }
     let mut part = match OtherRun::of(group, &test.each) {
         None => only_part(results.finding(claim)?, &test.name, group)?,
         Some((run, group)) => other_part(results, &run, claim, test, &group)?,

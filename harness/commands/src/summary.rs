@@ -302,7 +302,7 @@ fn one_paper(
         let statements = results.statements();
         if !statements.is_empty() && !verbose && !paper.manifest.has_own_summary() {
             shown.add_statements(paper, &statements);
-            lines.extend(claims_to_repair(paper, &results, shown));
+            lines.extend(claims_to_repair(paper, shown));
             lines.extend(
                 results
                     .discrepancies()
@@ -438,11 +438,13 @@ fn is_failed_self_test(claim: &Claim, finding: &Finding) -> bool {
 
 /// Formats the claims that read a failed cell, whose verdict is withheld, or whose published curve did not match. Only
 /// their rows name the cause and the remedy.
-fn claims_to_repair(paper: &PaperRun, results: &Results<'_>, shown: &mut Shown) -> Option<String> {
+fn claims_to_repair(paper: &PaperRun, shown: &mut Shown) -> Option<String> {
     let rows = shown.rows(paper, |claim, finding| {
         let is_unmatched =
             claim.matches().next().is_some() && finding.verdict != Verdict::Reproduced;
-        finding.has_failed || finding.raised.is_some() || is_unmatched && !results.has_full_size()
+        finding.has_failed
+            || finding.raised.is_some()
+            || is_unmatched && !paper.results().has_full_size()
     });
     (!rows.is_empty()).then(|| output::columns(&rows))
 }

@@ -233,7 +233,8 @@ fn claims_can_be_evaluated(paper: &Paper, manifest: &Manifest, table: &RunTable)
     for claim in manifest
         .claims
         .iter()
-        .filter(|claim| claim.untested.is_none())
+        // A crate's own copy of its manifest lacks the published points.
+        .filter(|claim| claim.untested.is_none() && claim.matches().next().is_none())
     {
         let rows: Vec<_> = measurements
             .iter()

@@ -87,6 +87,21 @@ def test_from_the_starter_to_a_held_out_problem(monkeypatch: pytest.MonkeyPatch)
     succeed("check")
 
 
+def test_the_starter_matches_the_manuals_points(monkeypatch: pytest.MonkeyPatch) -> None:
+    succeed("new my-paper --python")
+    monkeypatch.chdir("my-paper")
+    Path("published").mkdir()
+    [points] = blocks("published-curves.md", "text")
+    Path("published/figure-2.csv").write_text(points, encoding="utf-8")
+    manifest = Path("paper.toml")
+    text = manifest.read_text(encoding="utf-8").replace('series = "method"', 'series = "method", published = "figure-2"')
+    manifest.write_text(text + "".join(blocks("published-curves.md", "toml")), encoding="utf-8")
+
+    assert "We repeated the paper's Figure 2, and it matched." in succeed("--size full --jobs 1")
+    published = reproduce.results("my-paper").published
+    assert published.select("method", "x", "y").sort("y").row(0) == ("averaged", 1000, 0.011)
+
+
 def test_polars_reads_every_committed_table() -> None:
     files = sorted((DOCS.parent / "reports").rglob("*.csv"))
     assert len(files) > 1000

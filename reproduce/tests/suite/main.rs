@@ -38,6 +38,7 @@ mod pages;
 mod places;
 mod printing;
 mod programs_disturbed;
+mod published;
 mod released;
 mod remedies;
 mod repository;

@@ -147,6 +147,19 @@ ours = "{C1.loss}"
 note = "Rounded."
 within = [0.8, 1.2]
 
+[[curve]]
+id = "figure-2"
+source = "Figure 2"
+file = "figure-2.csv"
+columns = "method"
+reading-error = "2 %"
+inferred = "the start"
+fitted = "the step size"
+claims = "C2"
+x = "step"
+x-scale = "log"
+y-scale = "linear"
+
 [[held-out]]
 name = "Wine"
 tests = ["C1", "C2.slope"]
@@ -181,7 +194,8 @@ chance = { accuracy = 0.5 }
 record = { points = 7 }
 axes = { step = { linear = [0, 1], points = 3 }, size = { log = [1, 10], per-decade = 2, whole = true } }
 datasets = [{ name = "mnist-10k", from = "paper" }]
-figures = [{ points = "a", where = { step = { above = 0, at-most = 1 } } }]
+tables = [{ published = "figure-2", at = [1, 10] }]
+figures = [{ published = "figure-2", x-range = [1, 5], points = "a", where = { step = { above = 0, at-most = 1 } } }]
 
 [[claim]]
 revised = { change = "Looser.", earlier-criterion = "1", earlier-result = "2", failed = true }
@@ -193,7 +207,7 @@ detached = "It is our variant."
 where = { step = 1 }
 each = ["size"]
 estimand = "median"
-all = [{ measured = "a loss of {}" }]
+all = [{ measured = "a loss of {}" }, { matches = "figure-2", x-range = [1, 5], within = "5 %" }]
 "#;
 const TOY: &str = include_str!("../fixtures/toy.toml");
 

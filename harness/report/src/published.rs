@@ -139,7 +139,7 @@ impl<'a> Results<'a> {
         let error = curve.reading_error.as_ref();
         let error = error.map_or_else(String::new, |it| format!(", read to within {it}"));
         let mut sentences = vec![format!(
-            "{subject} are from the paper's {}{error}.",
+            "{subject} from the paper's {}{error}.",
             curve.source
         )];
         sentences.extend(

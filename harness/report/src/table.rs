@@ -98,9 +98,14 @@ impl Results<'_> {
             FigureX::Step => "step".to_owned(),
             FigureX::Axis(name) | FigureX::Metric(name) => self.names(experiment).heading(name),
         };
+        let subject = if spec.at.is_empty() {
+            "The published values are"
+        } else {
+            "The published values are interpolated"
+        };
         Some(format!(
             "Our values are medians with their range, and x is the {x}. {}",
-            self.describe_curve(curve, &experiment.name, "The published values")
+            self.describe_curve(curve, &experiment.name, subject)
         ))
     }
 }

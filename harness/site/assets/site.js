@@ -221,7 +221,6 @@ function draw(layers, chosen, width) {
     return [...panel.curves, ...published].map(({ series, overlay, points }, index) => ({
       layer, overlay,
       isPublished: index >= panel.curves.length,
-      hasPublished: published.some(curve => curve.series === series),
       isPoints: index >= panel.curves.length || overlay === null && (scattered || plot.unconnected?.includes(series)),
       look: series === null ? null : plot.series[series].look,
       names: [series === null ? null : plot.series[series].name, overlay === null ? null : plot.overlays[overlay]].filter(name => name !== null),
@@ -280,7 +279,7 @@ function draw(layers, chosen, width) {
         const spread = low === undefined ? "" : ` (${low === null ? "…" : short(low)} to ${high === null ? "…" : short(high)})`;
         at.words = `${at.name || "value"}: ${short(vertical)}${spread} at ${x_label} ${xText(horizontal)}`;
         dots.push(at);
-        if (!curve.isPoints && (curve.hasPublished || Math.abs(at.x - last) < 14)) continue;
+        if (!curve.isPoints && Math.abs(at.x - last) < 14) continue;
         last = at.x;
         parts.push(`<path ${curve.isPublished ? HOLLOW : 'fill="currentColor"'} transform="translate(${at.x.toFixed(1)} ${at.y.toFixed(1)})" d="${marker(curve.look)}"/>`);
       }

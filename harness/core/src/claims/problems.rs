@@ -48,7 +48,14 @@ pub fn problems(manifest: &Manifest, findings: &[impl Borrow<Finding>], size: Si
 /// Returns the problems of one claim, apart from failed cells.
 fn claim_problems(claim: &Claim, finding: &Finding, size: Size) -> Vec<String> {
     let mut problems = Vec::new();
-    for part in finding.parts.iter().filter(|part| breaks_determinism(part)) {
+    let mut random: Vec<&Part> = finding
+        .parts
+        .iter()
+        .filter(|it| breaks_determinism(it))
+        .collect();
+    // The points of a published curve all read the same runs.
+    random.dedup_by(|a, b| a.test == b.test && claim.matches().next().is_some());
+    for part in random {
         problems.push(format!(
             "test `{}`{} is declared deterministic, but its replicates range from {} to {}",
             part.test,

@@ -10,6 +10,7 @@ use super::range::read_interval;
 use super::reader::{Node, Table, forbid};
 use crate::interpolation::Scales;
 use crate::model::{CurveMatch, Figure, PublishedCurve, PublishedPoints, Selection, Tolerance};
+use crate::value::Value;
 
 /// A curve with its source node, and the locations of its points.
 pub(super) struct CurveDraft<'a> {
@@ -80,7 +81,12 @@ fn curve<'a>(table: &Table<'a>, text: &str, experiments: &[ExperimentDraft<'_>])
     let curve = PublishedCurve {
         id,
         source: table.line("source"),
-        reading_error: phrase("reading-error"),
+        reading_error: match table.get("reading-error") {
+            Some(node) if !node.value.is_str() => {
+                node.number().map(|it| Value::from(it).to_string())
+            }
+            _ => phrase("reading-error"),
+        },
         inferred: phrase("inferred"),
         fitted: phrase("fitted"),
         claims: table.lines("claims"),

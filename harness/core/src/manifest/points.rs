@@ -11,6 +11,8 @@ use crate::value::Value;
 pub(super) struct PointsFile {
     /// The axes that distinguish its series.
     pub(super) axes: Vec<String>,
+    /// The headings of x and y, in a file with one point in each row.
+    pub(super) names: [String; 2],
     /// The first row.
     pub(super) header: Span,
     /// Ordered by series and position.
@@ -53,6 +55,14 @@ pub(super) fn read(
         return Err(problem.note("for several series, start with a header such as `method,x,y`"));
     }
 
+    if let Some(axis) = wide.filter(|axis| names.contains(axis)) {
+        let problem = Problem::new(
+            first.span,
+            format!("this file names its series in the column `{axis}`"),
+        );
+        return Err(problem.note("remove `columns` from its [[curve]]"));
+    }
+
     let all = wide.map_or_else(
         || vec![long_columns(names)],
         |axis| wide_columns(names, axis),
@@ -77,6 +87,10 @@ pub(super) fn read(
     };
     Ok(PointsFile {
         axes: axes.into_iter().map(str::to_owned).collect(),
+        names: match wide {
+            Some(_) => Default::default(),
+            None => [all[0].x, all[0].y].map(|index| names[index].to_lowercase()),
+        },
         header: first.span,
         points: ordered(points)?,
     })

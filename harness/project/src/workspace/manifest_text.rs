@@ -10,10 +10,28 @@ use super::points_file;
 
 /// Reads a manifest together with the files that it includes, and its published points.
 pub(crate) fn whole_manifest(path: &Path) -> Result<String, String> {
-    manifest::join_points(with_included(path)?, |name| {
-        let rows = points_file::read(&path.with_file_name(name));
-        rows.map_err(|problem| format!("its published points in {name}: {problem}"))
+    let text = with_included(path)?;
+    manifest::join_points(text.clone(), |name| {
+        let file = path.with_file_name(name);
+        if !file.exists() {
+            let place = mention(&text, name).unwrap_or_else(|| "a [[curve]]".to_owned());
+            return Err(format!(
+                "{name}, which {place} names, does not exist; save the points there, or correct `file`"
+            ));
+        }
+        points_file::read(&file)
+            .map_err(|problem| format!("its published points in {name}: {problem}"))
     })
+}
+
+/// Returns the first line of a manifest that has a name, as in `line 9 of paper.toml`.
+fn mention(text: &str, name: &str) -> Option<String> {
+    manifest::split_files(text)
+        .into_iter()
+        .find_map(|(file, text)| {
+            let index = text.lines().position(|line| line.contains(name))?;
+            Some(format!("line {} of {file}", index + 1))
+        })
 }
 
 /// Reads a manifest together with the files that it includes.

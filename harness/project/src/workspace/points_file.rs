@@ -102,7 +102,10 @@ fn without_header(
     let others = others.collect::<Vec<_>>().join("\n");
 
     let two_columns = |_| {
-        format!("line {line}: expected x and y, or else a header such as `method,x,y` above it")
+        format!(
+            "line {line}: expected x and y, or else a header such as `method,x,y` that names each column; with decimal commas, \
+             separate the columns by semicolons"
+        )
     };
     let alone = format!("{header}\n{first}\n");
     let alone = Records::new(&alone).map_err(two_columns)?;

@@ -174,14 +174,6 @@ fn draw_curves(scene: &mut Scene, plot: &Plot, panel: &Panel, frame: &PanelFrame
             draw_points(scene, &pieces.concat(), style);
         } else {
             draw_median(scene, &pieces, style, stroke(plot, curve.series));
-            // Beside published points, our own markers would be taken for theirs.
-            let has_published = panel.published.iter().any(|it| it.series == curve.series);
-            if !has_published
-                || !curve.x_bands.is_empty()
-                || pieces.iter().any(|piece| piece.len() == 1)
-            {
-                draw_some_markers(scene, &pieces, style);
-            }
         }
         let path = divergence_marks(plot, curve, frame, &mut crosses);
         scene.path(format!("cross {}", colour(style)), path);
@@ -264,7 +256,7 @@ fn horizontal_bar(point: &Point) -> String {
     caps.chain([line([(left.x, y), (right.x, y)])]).collect()
 }
 
-/// Draws a curve's median.
+/// Draws a curve's median and its markers.
 fn draw_median(scene: &mut Scene, pieces: &[Vec<Point>], style: usize, stroke: &str) {
     let mut path = String::new();
     for piece in pieces {
@@ -276,10 +268,7 @@ fn draw_median(scene: &mut Scene, pieces: &[Vec<Point>], style: usize, stroke: &
         }
     }
     scene.styled_path(format!("line {}", colour(style)), stroke, path);
-}
 
-/// Draws markers at a few of a curve's points.
-fn draw_some_markers(scene: &mut Scene, pieces: &[Vec<Point>], style: usize) {
     let points: Vec<&Point> = pieces.iter().flatten().collect();
     let every = points.len().div_ceil(MARKERS).max(1);
     // Offset the markers of each series, so that coinciding curves stay visible.
@@ -426,13 +415,7 @@ fn draw_sample(scene: &mut Scene, plot: &Plot, entry: LegendEntry, left: f64, y:
             if !plot.is_unconnected(Some(series)) {
                 scene.styled_path(format!("line {}", colour(style)), stroke, piece);
             }
-            let mut published = plot.panels.iter().flat_map(|panel| &panel.published);
-            let (class, declarations) = match published.find(|it| it.series == Some(series)) {
-                Some(_) if !plot.is_unconnected(Some(series)) => ("open", HOLLOW),
-                _ => ("mark", ""),
-            };
-            let class = format!("{class} {}", colour(style));
-            scene.styled_path(class, declarations, marker(style, middle, y));
+            scene.path(format!("mark {}", colour(style)), marker(style, middle, y));
         }
         LegendEntry::Overlay(overlay) => scene.path(overlay_class(overlay, None), piece),
         LegendEntry::Published => scene.styled_path("open", HOLLOW, marker(0, middle, y)),

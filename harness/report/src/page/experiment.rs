@@ -213,7 +213,7 @@ fn table_view(
     let stem = file_stem(&experiment.name, &spec.id);
     let table = results.report.tables.get(&stem)?;
     // A paper's own table spells the values as its claims select them.
-    let (axes, rows) = if results.report.has_sweep(&experiment.name) {
+    let (axes, rows) = if results.report.has_sweep(&experiment.name) || spec.published.is_some() {
         let named = DeclaredTable::new(results, experiment, spec, table, Medium::Screen);
         let mut rows = named.rows;
         for text in rows

@@ -20,7 +20,7 @@ pub(crate) fn explain_lines(
     match results.manifest.curve_of_figure(figure) {
         Some(curve) => format!(
             "{ours} {}",
-            results.describe_curve(curve, &experiment.name, "Hollow markers")
+            results.describe_curve(curve, &experiment.name, "Hollow markers are")
         ),
         None => ours,
     }

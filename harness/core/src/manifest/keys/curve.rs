@@ -1,7 +1,7 @@
 //! The keys of `[[curve]]`.
 
 use super::common::SCALE;
-use super::form::Kind::{Line, Name, OneOrMore, Text};
+use super::form::Kind::{Either, Line, Name, Number, OneOrMore, Text};
 use super::form::{Form, optional, required};
 
 /// `[[curve]]`.
@@ -16,7 +16,7 @@ pub(in crate::manifest) static CURVE: Form = Form {
              that varies, and then x and y. Two columns need no header.", "\"published/figure-3b.csv\""),
         optional("columns", Name, "The axis whose values head the columns, if each series has a column beside x, or its \
              own columns X and Y.", "\"method\""),
-        optional("reading-error", Line, "How precisely the points were read.", "\"2 %\""),
+        optional("reading-error", Either(&[Line, Number]), "How precisely the points were read.", "\"2 %\""),
         optional("inferred", Text, "The settings that the paper does not state. Captions continue “We inferred”.",
             "\"the step size\""),
         optional("fitted", Text, "The settings that were fitted to these points. The figure is then counted separately.",

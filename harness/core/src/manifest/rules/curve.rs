@@ -15,7 +15,7 @@ use crate::manifest::curve::{CurveDraft, named};
 use crate::manifest::paper::Draft;
 use crate::manifest::reader::Node;
 use crate::manifest::test::TestDraft;
-use crate::model::{FigureX, Kind, POSITION, PublishedPoint, TableSpec};
+use crate::model::{Figure, FigureX, Kind, POSITION, PublishedPoint, TableSpec};
 use crate::size::Size;
 use crate::value::Value;
 
@@ -45,7 +45,9 @@ pub(super) fn check(draft: &Draft<'_>, grids: &Grids, is_used: impl Fn(&String) 
             if uses.peek().is_none() {
                 continue;
             }
-            match check_series(curve, subject) {
+            let mut metrics = uses.clone().filter_map(|(_, usage)| usage.metric());
+            let header = metrics.try_for_each(|metric| check_header(curve, subject, metric));
+            match header.and_then(|()| check_series(curve, subject)) {
                 Ok(()) => uses.for_each(|(_, usage)| usage.check(curve, subject)),
                 Err(problem) => curve.node.push(problem),
             }
@@ -68,7 +70,7 @@ pub(super) fn check(draft: &Draft<'_>, grids: &Grids, is_used: impl Fn(&String) 
 
 /// One use of a curve in an experiment.
 enum Usage<'d, 'a> {
-    Figure(&'d FigureX, Node<'a>),
+    Figure(&'d Figure, Node<'a>),
     Table(&'d TableSpec, Node<'a>),
     Test(&'d TestDraft<'a>),
 }
@@ -82,7 +84,7 @@ fn uses<'d, 'a>(
     let curve_of = |node: Node<'_>| named(&draft.curves, node.get("published")?);
     let mut uses = Vec::new();
     for (figure, node) in subject.draft.locate("figures").zip(&spec.figures) {
-        uses.extend(curve_of(node).map(|curve| (curve, Usage::Figure(&figure.x, node))));
+        uses.extend(curve_of(node).map(|curve| (curve, Usage::Figure(figure, node))));
     }
     for (table, node) in subject.draft.locate("tables").zip(&spec.tables) {
         uses.extend(curve_of(node).map(|curve| (curve, Usage::Table(table, node))));
@@ -103,9 +105,18 @@ fn uses<'d, 'a>(
 }
 
 impl Usage<'_, '_> {
+    /// Returns the metric that it sets beside the curve.
+    fn metric(&self) -> Option<&str> {
+        match self {
+            Self::Figure(figure, _) => Some(&figure.y),
+            Self::Table(table, _) => table.metrics.first().map(String::as_str),
+            Self::Test(draft) => draft.test.statistic.metric(),
+        }
+    }
+
     fn check(&self, curve: &CurveDraft<'_>, subject: Subject<'_>) {
         match self {
-            Self::Figure(x, node) if **x != curve.curve.data.x => {
+            Self::Figure(figure, node) if figure.x != curve.curve.data.x => {
                 let message = format!("curve `{}` has another x than this figure", curve.curve.id);
                 let note = "its `x`, and that of every figure which shows it, must be the same";
                 node.child("x").reject(message, note);
@@ -115,6 +126,24 @@ impl Usage<'_, '_> {
             Self::Test(test) => check_test(curve, subject, test),
         }
     }
+}
+
+/// Checks that the columns x and y of a file are not named after other quantities of the experiment.
+fn check_header(curve: &CurveDraft<'_>, subject: Subject<'_>, metric: &str) -> Result<(), Problem> {
+    let spec = &subject.draft.spec;
+    let x = match &curve.curve.data.x {
+        FigureX::Step => "step",
+        FigureX::Axis(name) | FigureX::Metric(name) => name,
+    };
+    for ((role, expected), name) in [("x", x), ("y", metric)].into_iter().zip(&curve.file.names) {
+        let is_known = [x, "step"].contains(&name.as_str()) || spec.descriptions.contains_key(name);
+        if is_known && name != expected && name != role {
+            let message = format!("the column `{name}` would be read as `{expected}`");
+            let note = format!("call the column of `{x}` x, and that of `{metric}` y");
+            return Err(Problem::new(curve.file.header, message).note(note));
+        }
+    }
+    Ok(())
 }
 
 /// Checks that the experiment has every series of a file at full size.
@@ -268,11 +297,17 @@ fn check_test(curve: &CurveDraft<'_>, subject: Subject<'_>, draft: &TestDraft<'_
     {
         let problem = match range.map(|(first, last)| [first, last].map(Value::from)) {
             Some([first, last]) => {
+                let is_start = point.x == 0.0 && curve_match.published.x == FigureX::Step;
+                let extend = if is_start {
+                    "add `from-zero = true` to `record` and record step 0"
+                } else {
+                    "extend the experiment"
+                };
                 let message = format!(
                     "this point lies outside the run, which covers x = {first} to {last} at full size"
                 );
                 Problem::new(locate(curve, point), message).note(format!(
-                    "extend the experiment, or add `x-range = [{first}, {last}]` to test `{}`",
+                    "{extend}, or add `x-range = [{first}, {last}]` to test `{}`",
                     test.name
                 ))
             }
@@ -296,8 +331,7 @@ fn check_one_curve(subject: Subject<'_>, draft: &TestDraft<'_>) -> bool {
     });
     let ambiguous = AmbiguousCells::find(read, &by);
     if let Some(ambiguous) = &ambiguous {
-        let remedy =
-            "give the file a column for each, fix them in `where`, or range over them with `each`";
+        let remedy = "add them to the file as columns before x and y, or name the series of its points in `where`";
         ambiguous.report(draft.node.child("matches"), "the test reads", remedy);
     }
     ambiguous.is_none()

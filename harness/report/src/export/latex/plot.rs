@@ -145,16 +145,9 @@ fn picture(plot: &Plot, panel: &Panel, x: Axis, y: Axis, max_points: usize) -> S
             .iter()
             .map(|(x, value)| (x, y.point(value.median).unwrap_or_else(|| "nan".to_owned())));
 
-        // Beside published points, our own marks would be taken for theirs.
-        let has_published = panel.published.iter().any(|it| it.series == curve.series);
-        let marks = if is_line && has_published && visible.len() > 1 {
-            "mark=none".to_owned()
-        } else {
-            format!("mark repeat={repeat}")
-        };
         let _ = writeln!(
             lines,
-            "\\addplot[{}, {marks}] {};",
+            "\\addplot[{}, mark repeat={repeat}] {};",
             style(plot, curve.series, curve.overlay),
             coordinates(medians)
         );
@@ -238,13 +231,10 @@ fn style(plot: &Plot, series: Option<usize>, overlay: Option<usize>) -> String {
 
 /// Published points are hollow marks in the colour of their series.
 fn published_style(plot: &Plot, series: Option<usize>) -> String {
-    let (colour, mark) = (colour(plot, series), hollow_mark(plot, series));
-    format!("only marks, semithick, mark size=2pt, {colour}, mark={mark}")
-}
-
-fn hollow_mark(plot: &Plot, series: Option<usize>) -> &'static str {
     let style_index = series.map_or(0, |index| plot.series[index].look);
-    HOLLOW_MARKS[style_index % HOLLOW_MARKS.len()]
+    let mark = HOLLOW_MARKS[style_index % HOLLOW_MARKS.len()];
+    let colour = colour(plot, series);
+    format!("only marks, semithick, mark size=2.4pt, {colour}, mark={mark}")
 }
 
 /// Sets the legend as a paragraph below the panels, where it wraps and covers no curve.
@@ -265,18 +255,11 @@ fn legend<'a>(plot: &Plot, curves: impl Iterator<Item = &'a Curve>, has_publishe
             (_, name) => name,
         };
 
-        let mut style = style(plot, series, overlay);
-        let mut published = plot.panels.iter().flat_map(|panel| &panel.published);
-        if overlay.is_none()
-            && !plot.is_unconnected(series)
-            && published.any(|it| it.series == series)
-        {
-            style.extend([", mark=", hollow_mark(plot, series)]);
-        }
         let _ = writeln!(
             source,
-            "\\tikz[baseline=-0.6ex]\\draw[{style}, mark indices=2] plot coordinates \
+            "\\tikz[baseline=-0.6ex]\\draw[{}, mark indices=2] plot coordinates \
              {{(0,0) (0.3,0) (0.6,0)}};~{name}\\qquad",
+            style(plot, series, overlay),
         );
     }
     if has_published {

@@ -13,7 +13,10 @@ use harness_tools::criterion::{
 };
 use mspd::fast::fused::PrimalDual;
 use mspd::fast::gossip::Gossip;
+use mspd::method::conference::{self, Parameters};
 use mspd::method::plain::{Schedule, minimise};
+use mspd::method::{column_subgradients, gossip_matrix};
+use mspd::problems::hard_path::HardPath;
 use mspd::problems::network::{Family, Graph, Network};
 use mspd::problems::{LocalFunctions, Median};
 use rand::SeedableRng;
@@ -100,6 +103,26 @@ fn forms(criterion: &mut Criterion) {
     group.finish();
 }
 
+/// One outer iteration of the conference version's plain form, on a hard instance of dimension 170.
+fn conference_step(criterion: &mut Criterion) {
+    let rng = &mut ChaCha8Rng::seed_from_u64(1);
+    let graph = Graph::new(&Network::Of(Family::Path), 9, rng).expect("possible");
+    let f = HardPath::random(9, 2, false, rng);
+    let mut parameters = Parameters::new(9, 1.0, f.local_lipschitz(), graph.gap, f.accuracy());
+    parameters.outer = 1;
+    let p = conference::accelerated_gossip(&gossip_matrix(&graph), graph.gap, parameters.rounds);
+    let g = |theta: &Mat<f64>| column_subgradients(&f, theta);
+
+    let mut group = criterion.benchmark_group("mspd/outer step, plain [4 flop]");
+    group.throughput(Throughput::Elements(
+        parameters.inner * 9 * f.dimension() as u64,
+    ));
+    group.bench_function("conference", |bencher| {
+        bencher.iter(|| conference::minimise(&p, g, f.dimension(), 1.0, parameters));
+    });
+    group.finish();
+}
+
 /// Shortened cells of the experiments that take most of the quick run.
 fn cells(criterion: &mut Criterion) {
     let keep_setups = false;
@@ -115,5 +138,5 @@ fn cells(criterion: &mut Criterion) {
     }
 }
 
-criterion_group!(benches, gossip, outer_step, cells, forms);
+criterion_group!(benches, gossip, outer_step, conference_step, cells, forms);
 criterion_main!(benches);

@@ -4,7 +4,8 @@ use harness_cell::ranges::BoundedInt;
 use harness_cell::{CellContext, CellResult, Experiment, Outcome};
 use serde::Deserialize;
 
-use crate::experiments::journal::{Target, path};
+use crate::experiments::guarantee::Target;
+use crate::experiments::lower_bounds::path;
 use crate::experiments::reaching::Nodes;
 use crate::fast::fused::{PrimalDual, simulation};
 use crate::fast::gossip::Gossip;

@@ -3,7 +3,6 @@
 //! The experiments use these forms because they are faster to simulate: gossip is one product with a
 //! precomputed matrix, and a problem can fuse its subgradient with the update.
 
-use harness_numerics::kernels::inlined::{axpy, dot};
 use harness_numerics::kernels::vectorised_call;
 use kit_optimisers::StepSizes;
 
@@ -82,51 +81,6 @@ impl<'a, P: LocalFunctions> PrimalDual<'a, P> {
         self.state
             .step_with_momentum(&mut self.steps, &mut self.iterates, beta, problem.radius());
     }
-
-    /// Returns `Σ_i δ_i`, an upper bound on the inexactness of the last proximal steps.
-    ///
-    /// `δ_i` bounds the suboptimality in `f_i/n − ⟨y, ·⟩ + ‖· − θ‖²/(2η)` over B(R), using the
-    /// linearisations at the inner iterates. The inner steps are repeated to obtain them.
-    pub fn defect(&self) -> f64 {
-        let nodes = self.steps.prox.problem.nodes();
-        (0..nodes).map(|node| self.node_defect(node)).sum()
-    }
-
-    /// Returns `δ_i` for node i.
-    fn node_defect(&self, node: usize) -> f64 {
-        let prox = &self.steps.prox;
-        let problem = prox.problem;
-        let d = problem.dimension();
-        let n = problem.nodes() as f64;
-        let inner = prox.inner as f64;
-        let eta = self.state.primal_step;
-        let old = &self.state.previous[node * d..][..d];
-        let dual = &self.state.duals[node * d..][..d];
-        let anchor = &self.state.anchors[node * d..][..d];
-
-        // A weighted mean of the linearisations is an affine lower bound on f_i/n.
-        let mut x = old.to_vec();
-        let mut g = vec![0.0; d];
-        let mut gradient = vec![0.0; d];
-        let mut intercept = 0.0;
-        prox.approach(node, anchor, &mut x, &mut vec![0.0; d], |m, x| {
-            let weight = 2.0 * (m + 1.0) / (inner * (inner + 1.0) * n);
-            problem.subgradient(node, x, &mut g);
-            axpy(weight, &g, &mut gradient);
-            intercept += weight * (problem.value(node, x) - dot(&g, x));
-        });
-
-        // Add the dual term, and the tangent of the quadratic at x.
-        axpy(-1.0, dual, &mut gradient);
-        axpy(1.0 / eta, &x, &mut gradient);
-        axpy(-1.0 / eta, old, &mut gradient);
-        intercept += (dot(old, old) - dot(&x, &x)) / (2.0 * eta);
-
-        // Subtract that bound's minimum on the ball from the objective at x.
-        let displacement: f64 = x.iter().zip(old).map(|(a, b)| (a - b) * (a - b)).sum();
-        let objective = problem.value(node, &x) / n - dot(dual, &x) + displacement / (2.0 * eta);
-        objective - intercept + problem.radius() * dot(&gradient, &gradient).sqrt()
-    }
 }
 
 /// [`Steps`] with a precomputed gossip matrix and the problem's own fused updates.
@@ -158,7 +112,7 @@ impl<P: LocalFunctions> Steps for FusedSteps<'_, P> {
         let groups = x.chunks_mut(length).zip(anchors.chunks(length));
         for (group, (rows, anchors)) in groups.enumerate() {
             let first = INTERLEAVED * group;
-            prox.approach(first, anchors, rows, &mut self.subgradient, |_, _| ());
+            prox.approach(first, anchors, rows, &mut self.subgradient);
         }
     }
 }
@@ -176,21 +130,12 @@ struct Prox<'a, P> {
 
 impl<P: LocalFunctions> Prox<'_, P> {
     /// Takes M projected steps of size 2η/(m + 2) on the rows x, which belong to the nodes from
-    /// `first` on. Calls `observe(m, x)` before each step.
+    /// `first` on.
     #[inline(always)]
     #[expect(clippy::inline_always, reason = "compiled for wider vectors by `step`")]
-    fn approach(
-        &self,
-        first: usize,
-        anchors: &[f64],
-        x: &mut [f64],
-        work: &mut [f64],
-        mut observe: impl FnMut(f64, &[f64]),
-    ) {
+    fn approach(&self, first: usize, anchors: &[f64], x: &mut [f64], work: &mut [f64]) {
         for m in 0..self.inner {
-            let m = m as f64;
-            observe(m, x);
-            let weights = inner_weights(m);
+            let weights = inner_weights(m as f64);
             let rows = x.chunks_mut(work.len()).zip(anchors.chunks(work.len()));
             for (node, (x, anchor)) in (first..).zip(rows) {
                 self.problem
@@ -201,13 +146,6 @@ impl<P: LocalFunctions> Prox<'_, P> {
             }
         }
     }
-}
-
-/// Returns Theorem 4's bound `(RL_ℓ/√γ')(1/T + 1/M)` after T outer iterations of M inner steps. Its
-/// first term plus the mean [defect](PrimalDual::defect) is a rigorous bound.
-pub fn bound(problem: &impl LocalFunctions, gossip: &Gossip, outer: u64, inner: f64) -> f64 {
-    let scale = problem.radius() * problem.local_lipschitz() / gossip.root_gap;
-    scale * (1.0 / outer as f64 + 1.0 / inner)
 }
 
 /// Returns the step sizes α₀/√(t + 1).
@@ -301,6 +239,8 @@ impl<'a, P: LocalFunctions> Descent<'a, P> {
 
 #[cfg(test)]
 mod tests {
+    use harness_numerics::kernels::inlined::axpy;
+
     use super::*;
     use crate::method::{Mixing, Mspd};
     use crate::problems::Median;

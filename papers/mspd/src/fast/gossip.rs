@@ -61,7 +61,7 @@ impl Gossip {
         Self::new(graph.nodes, matrix, rounds, root_gap, largest)
     }
 
-    /// Multiplies `λ_1'` by γ', which gives the dual step size of a public reimplementation.
+    /// Multiplies `λ_1'` by γ', which gives the dual step size that Algorithm 2 prints, with η in place of τ.
     #[must_use]
     pub fn misjudged(mut self) -> Self {
         self.largest *= self.root_gap * self.root_gap;

@@ -1,12 +1,13 @@
-//! Connects the plain form to the experiments' graphs and problems.
+//! Connects the plain forms to the experiments' graphs and problems.
 
 use faer::{Mat, MatMut};
 
+use crate::method::conference::{self, Parameters};
 use crate::method::plain::{self, Schedule};
 use crate::method::{Graph, Iterates};
 use crate::problems::LocalFunctions;
 
-/// The plain form of MSPD on one problem.
+/// The plain form of the journal's MSPD on one problem.
 pub(crate) struct PlainMspd<'a, F> {
     functions: &'a F,
     w: Mat<f64>,
@@ -31,19 +32,54 @@ impl<'a, F: LocalFunctions> PlainMspd<'a, F> {
         let g: Subgradients<'a> = Box::new(move |x| subgradients(f, x));
         plain::rounds(&self.w, g, f.dimension(), f.radius(), self.schedule)
     }
+}
 
-    /// Yields the solution after each round, and records X in `iterates`.
-    pub(crate) fn solutions(&self, iterates: &mut Iterates) -> impl Iterator<Item = Vec<f64>> {
-        let records = self.rounds().inspect(|x| record(x, iterates));
-        plain::running_mean(records, self.functions.dimension())
-            .map(|mean| mean.iter().copied().collect())
+/// The plain form of the conference version on one problem.
+pub(crate) struct PlainConference<'a, F> {
+    functions: &'a F,
+    gossip: Mat<f64>,
+    /// The radius of the projection.
+    pub(crate) radius: f64,
+    pub(crate) parameters: Parameters,
+}
+
+impl<'a, F: LocalFunctions> PlainConference<'a, F> {
+    /// Chooses the constants of Algorithm 2 for the error ε.
+    pub(crate) fn new(graph: &Graph, functions: &'a F, epsilon: f64) -> Self {
+        let (radius, lipschitz) = (functions.radius(), functions.local_lipschitz());
+        let parameters = Parameters::new(graph.nodes, radius, lipschitz, graph.gap, epsilon);
+        let w = gossip_matrix(graph);
+        Self {
+            functions,
+            gossip: conference::accelerated_gossip(&w, graph.gap, parameters.rounds),
+            radius,
+            parameters,
+        }
     }
+
+    /// Yields Θ after each outer iteration, with one row per node.
+    pub(crate) fn rounds(&self) -> impl Iterator<Item = Mat<f64>> {
+        let f = self.functions;
+        let g: Subgradients<'a> = Box::new(move |theta| column_subgradients(f, theta));
+        conference::iterates(&self.gossip, g, f.dimension(), self.radius, self.parameters)
+            .map(|theta| theta.transpose().to_owned())
+    }
+}
+
+/// Yields the solution after each round, and records X in `iterates`.
+pub(crate) fn solutions(
+    rounds: impl Iterator<Item = Mat<f64>>,
+    iterates: &mut Iterates,
+) -> impl Iterator<Item = Vec<f64>> {
+    let dimension = iterates.dimension;
+    plain::running_mean(rounds.inspect(|x| record(x, iterates)), dimension)
+        .map(|mean| mean.iter().copied().collect())
 }
 
 type Subgradients<'a> = Box<dyn Fn(&Mat<f64>) -> Mat<f64> + 'a>;
 
 /// Returns W: the Laplacian divided by its largest eigenvalue.
-pub(crate) fn gossip_matrix(graph: &Graph) -> Mat<f64> {
+pub fn gossip_matrix(graph: &Graph) -> Mat<f64> {
     let n = graph.nodes;
     let laplacian = graph.laplacian_matrix();
     Mat::from_fn(n, n, |i, j| laplacian[i * n + j] / graph.largest)
@@ -52,12 +88,17 @@ pub(crate) fn gossip_matrix(graph: &Graph) -> Mat<f64> {
 /// Returns G(X), whose row i is a subgradient of node i's function at row i of X.
 pub(crate) fn subgradients(f: &impl LocalFunctions, x: &Mat<f64>) -> Mat<f64> {
     // faer stores columns contiguously, so each node gets a column.
-    let points = x.transpose().to_owned();
+    let g = column_subgradients(f, &x.transpose().to_owned());
+    g.transpose().to_owned()
+}
+
+/// Returns G(Θ), whose column i is a subgradient of node i's function at column i of Θ.
+pub fn column_subgradients(f: &impl LocalFunctions, theta: &Mat<f64>) -> Mat<f64> {
     let mut g = Mat::<f64>::zeros(f.dimension(), f.nodes());
     for node in 0..f.nodes() {
-        f.subgradient(node, points.col_as_slice(node), g.col_as_slice_mut(node));
+        f.subgradient(node, theta.col_as_slice(node), g.col_as_slice_mut(node));
     }
-    g.transpose().to_owned()
+    g
 }
 
 /// Adds X to the running average of each node.

@@ -66,7 +66,7 @@ pub(crate) struct EqualWork {
 enum Variant {
     /// T = M = N with Chebyshev gossip.
     Mspd,
-    /// The same, with the dual step size of a public reimplementation.
+    /// The same, with the printed dual step size, in which η replaces τ.
     MisprintedStep,
     /// T = M = N with plain gossip.
     SingleStep,

@@ -1,7 +1,6 @@
-//! The code that only `manifest/supplementary/` runs. The paper's page needs none of it.
+//! The code of the experiments in `manifest/supplementary/`.
 
 pub(crate) mod equal_time;
-pub(crate) mod frontier;
 pub(crate) mod medians;
 pub(crate) mod schedules;
 pub(crate) mod superseded;

@@ -1,14 +1,12 @@
-//! Experiments with fixed schedules: the error that they leave, and the inner steps that they need.
-//!
-//! X is the inverse accuracy `RL_ℓ/ε`.
+//! Experiments with a fixed number of inner steps: the outer iterations that it needs, and the error that it leaves.
 
-use harness_cell::ranges::{BoundedInt, Positive};
+use harness_cell::ranges::BoundedInt;
 use harness_cell::{AxisError, CellContext, CellError, CellResult, Experiment, Outcome};
 use serde::Deserialize;
 
 use crate::experiments::reaching::{Hard, Method, Pairs, outer_iterations};
-use crate::extremes::{max_or_nan, min_or_nan};
-use crate::fast::fused::{Descent, PrimalDual, bound, decreasing};
+use crate::extremes::min_or_nan;
+use crate::fast::fused::{Descent, PrimalDual, decreasing};
 use crate::fast::gossip::Gossip;
 use crate::problems::LocalFunctions;
 use crate::problems::hard_path::HardPath;
@@ -17,65 +15,13 @@ use crate::problems::network::{Family, Graph, Network};
 
 type Inner = BoundedInt<1, 10_000>;
 
-/// Measures the error after T = M = ⌈factor × X⌉, and its largest ratio to the theoretical bounds
-/// during the run.
-#[derive(Debug, Deserialize)]
-#[serde(deny_unknown_fields, rename_all = "kebab-case")]
-pub(crate) struct Scheduled {
-    factor: Positive,
-    /// Whether the iterates stay at the starting point, as a control.
-    #[serde(default)]
-    at_rest: bool,
-}
-
-impl Experiment for Scheduled {
-    fn validate(&self) -> Result<(), AxisError> {
-        if *self.factor > 100.0 {
-            let message = "a schedule has a factor of at most 100";
-            return Err(AxisError::invalid("factor", message));
-        }
-        Ok(())
-    }
-
-    fn run(&self, cell: &CellContext<'_>) -> CellResult {
-        let (graph, problem) = &*cell.shared::<Hard>()?;
-        let gossip = Gossip::chebyshev(graph);
-        let count = (*self.factor * problem.local_lipschitz() / problem.accuracy()).ceil();
-        let mut method = PrimalDual::new(problem, &gossip, count as u64);
-
-        let mut defects = 0.0;
-        let mut over_bound = 0.0_f64;
-        let mut over_certificate = 0.0_f64;
-        for t in 1..=count as u64 {
-            cell.check_stop()?;
-            if !self.at_rest {
-                method.step();
-                defects += method.defect();
-            }
-            let error = method.iterates.errors(problem).mean;
-            let certificate = bound(problem, &gossip, t, f64::INFINITY) + defects / t as f64;
-            over_bound = max_or_nan(over_bound, error / bound(problem, &gossip, t, count));
-            over_certificate = max_or_nan(over_certificate, error / certificate);
-        }
-
-        let errors = method.iterates.errors(problem);
-        cell.scalars(&[
-            ("relative-error", errors.worst / problem.accuracy()),
-            ("error-over-bound", over_bound),
-            ("error-over-certificate", over_certificate),
-        ])?;
-        Ok(Outcome::Done)
-    }
-}
-
-/// Measures the outer iterations of MSPD for a given M, or searches for the smallest M for which T
-/// ≤ 2X suffices.
+/// Measures the outer iterations that MSPD needs with a given M.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct InnerNeeded {
     problem: Problem,
     pairs: Pairs,
-    inner: Option<Inner>,
+    inner: Inner,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
@@ -122,27 +68,11 @@ impl InnerNeeded {
         let gossip = Gossip::chebyshev(&graph);
         let x = problem.radius() * problem.local_lipschitz() / accuracy;
 
-        let outer = |inner: f64, limit| {
-            let stop = || cell.check_stop();
-            outer_iterations(problem, &gossip, inner as u64, accuracy, limit, stop)
-        };
-        let (inner, iterations) = if let Some(inner) = self.inner {
-            let inner = *inner as f64;
-            (inner, outer(inner, 4.0 * x)?)
-        } else {
-            // Raise M by a tenth, and by at least 1, until it suffices or exceeds the theorem's 4X.
-            let mut inner = 3.0_f64;
-            loop {
-                let iterations = outer(inner.round(), 2.0 * x)?;
-                if iterations.is_finite() || inner > 4.0 * x {
-                    break (inner.round(), iterations);
-                }
-                inner = (1.1 * inner).max(inner.round() + 1.0);
-            }
-        };
+        let stop = || cell.check_stop();
+        let iterations = outer_iterations(problem, &gossip, *self.inner, accuracy, 4.0 * x, stop)?;
 
         cell.scalars(&[
-            ("inner", inner),
+            ("inner", *self.inner as f64),
             ("iterations", iterations),
             ("inverse-accuracy", x),
         ])?;
@@ -162,8 +92,9 @@ pub(crate) struct ErrorAfterRounds {
 
 impl Experiment for ErrorAfterRounds {
     fn validate(&self) -> Result<(), AxisError> {
-        if self.method == Method::Journal {
-            let message = "`journal` chooses its own inner steps; use `single-step` to set them";
+        if matches!(self.method, Method::Journal | Method::Conference) {
+            let message =
+                "this method chooses its own inner steps; use `single-step` or `mspd` to set them";
             return Err(AxisError::invalid("method", message));
         }
         Ok(())

@@ -34,7 +34,7 @@ fn no_axis_takes_nonsense() {
             ("descent-steps", counts),
             ("trials", counts),
             ("delay", &[-1.0, -0.5, 1e300, f64::INFINITY]),
-            ("factor", &[-1.0, 0.0, 1e-310, 1e300, f64::INFINITY]),
+            ("epsilon", &[-1.0, 0.0, 1e-310, 1e-5, f64::INFINITY]),
             ("step-factor", &[-1.0, 0.0, 1e-310, f64::INFINITY]),
             ("radius", &[-1.0, 0.0, 1e300, f64::INFINITY]),
             ("strength", &[-3.0, -0.5, f64::INFINITY]),

@@ -1,7 +1,7 @@
 //! Closed forms, and numbers that independent implementations agree on.
 
 use harness_cell::Dataset;
-use mspd::fast::fused::{Descent, PrimalDual, bound, decreasing};
+use mspd::fast::fused::{Descent, PrimalDual, decreasing};
 use mspd::fast::gossip::Gossip;
 use mspd::fast::smoothing::RandomisedSmoothing;
 use mspd::problems::hard_path::HardPath;
@@ -206,7 +206,7 @@ fn mspd_on_two_nodes() {
 }
 
 #[test]
-fn mspd_on_a_fixed_median_within_its_bounds() {
+fn mspd_on_a_fixed_median() {
     let problem = fixed_median(16);
     for (family, mean, worst, misprint) in [
         (Family::Complete, 0.001_187_236_380, 0.008_373_337_754, 1.0),
@@ -218,14 +218,7 @@ fn mspd_on_a_fixed_median_within_its_bounds() {
     ] {
         let gossip = Gossip::chebyshev(&graph(family, 16));
         let mut method = PrimalDual::new(&problem, &gossip, 20);
-        let mut defects = 0.0;
-        for t in 1..=20 {
-            method.step();
-            defects += method.defect();
-            let error = method.iterates.errors(&problem).mean;
-            let certificate = bound(&problem, &gossip, t, f64::INFINITY) + defects / t as f64;
-            assert!(error <= bound(&problem, &gossip, t, 20.0) && error <= certificate);
-        }
+        (0..20).for_each(|_| method.step());
         let errors = method.iterates.errors(&problem);
         assert_close(errors.mean, mean, 1e-6);
         assert_close(errors.worst, worst, 1e-6);
@@ -237,8 +230,6 @@ fn mspd_on_a_fixed_median_within_its_bounds() {
         let ratio = spread(&gossip.clone().misjudged()) / spread(&gossip);
         assert_close(ratio, misprint, 0.05);
     }
-    let path = Gossip::chebyshev(&graph(Family::Path, 16));
-    assert_close(bound(&problem, &path, 20, 20.0), 0.147_778_930_873, 1e-8);
 }
 
 #[test]
@@ -265,7 +256,7 @@ fn communication_alone_holds_its_floor_and_then_gives_way() {
         let problem = HardPath::new(4, vec![1.0; nodes], Vec::new());
         let floor = -problem.optimum();
         assert_close(floor, 0.044_151_078_569, 1e-9);
-        // The network term of Theorem 1 at the floor is an eighth of the wall at least.
+        // The network term of the lower bound at the floor is an eighth of the wall at least.
         let global = (33.0 / 57.0_f64).sqrt();
         let term = global / floor * (nodes - 1) as f64;
         assert!(problem.wall() as f64 >= 0.125 * term, "{nodes}");

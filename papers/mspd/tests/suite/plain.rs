@@ -8,12 +8,14 @@ use mspd::PAPER;
 use mspd::fast::fused::PrimalDual;
 use mspd::fast::gossip::Gossip;
 use mspd::fast::smoothing::RandomisedSmoothing;
+use mspd::method::conference::{self, Parameters};
 use mspd::method::decay;
 use mspd::method::drs::randomised_smoothing;
 use mspd::method::plain::{self, Schedule};
-use mspd::method::{Mixing, Mspd, SubgradientDescent};
+use mspd::method::{Mixing, Mspd, SubgradientDescent, column_subgradients, gossip_matrix};
 use mspd::problems::hard_path::HardPath;
 use mspd::problems::hinge::{Hinge, Split, Table};
+use mspd::problems::network::{Family, Graph, Network};
 use mspd::problems::worst_case::WorstCase;
 use mspd::problems::{LocalFunctions, Tilted};
 use rand::SeedableRng;
@@ -130,6 +132,29 @@ fn the_journal_schedule_agrees_and_reaches_its_accuracy() {
     let w = matrix(&Gossip::plain(&graph), 6, graph.largest);
     let x = plain_solution(&w, &problem, schedule);
     assert!(problem.average(&x) - problem.optimum() <= accuracy);
+}
+
+#[test]
+fn the_conference_version_agrees() {
+    let f = medians(9);
+    let (d, radius, accuracy) = (f.dimension(), f.radius(), 0.2);
+    // The complete graph has γ = 1, and the star has an integer 1/√γ.
+    for family in [Family::Path, Family::Star, Family::Complete] {
+        let rng = &mut ChaCha8Rng::seed_from_u64(5);
+        let graph = Graph::new(&Network::Of(family), 9, rng).expect("a valid size");
+        let parameters = Parameters::new(9, radius, f.local_lipschitz(), graph.gap, accuracy);
+        let w = gossip_matrix(&graph);
+        let p = conference::accelerated_gossip(&w, graph.gap, parameters.rounds);
+        let x = conference::minimise(&p, |x| column_subgradients(&f, x), d, radius, parameters);
+
+        let mut oracle = simulate(&graph, &f);
+        let library = Mspd::conference(&oracle, accuracy).run(&mut oracle);
+        near(
+            &library.mean(),
+            &x.iter().copied().collect::<Vec<_>>(),
+            1e-10,
+        );
+    }
 }
 
 #[test]

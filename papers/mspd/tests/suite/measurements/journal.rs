@@ -3,47 +3,85 @@
 //! Rounding decides the ties of these functions, so MSPD's iterates come from the form that the
 //! experiment runs. `plain.rs` tests the two forms against each other.
 
+use harness_cell::Outcome;
 use mspd::fast::fused::PrimalDual;
 use mspd::fast::gossip::Gossip;
-use mspd::problems::LocalFunctions;
 use mspd::problems::hard_path::HardPath;
 use mspd::problems::worst_case::WorstCase;
+use mspd::problems::{LocalFunctions, Median};
 
-use super::naive::{Trajectory, root_gap};
-use super::plain_run::rounds_on_path;
+use super::naive::{PathGossip, Trajectory, root_gap};
+use super::plain_run::{conference_on_path, rounds_on_path};
 use super::{assert_scalars, maximum, minimum, run, stream};
 use crate::method::path;
 
-/// Checks a cell and its two controls against Algorithm 3 and Theorem 18, for R = 1.
+/// Checks a cell and its two controls against the theorems of both versions, for R = 1.
 fn assert_printed_schedule(cell: &str, f: &impl LocalFunctions, epsilon: f64) {
-    let mixing_time = 1.0 / root_gap(f.nodes());
+    let [w, chebyshev, _] = PathGossip::all(f.nodes());
     let l = f.local_lipschitz();
     for (control, divisor) in [("", 1.0), ("shorten=3", 3.0), ("at-rest=true", 1.0)] {
-        let outer = (2.0 * l * mixing_time / epsilon / divisor).ceil();
-        let inner = (2.0 * l / mixing_time / epsilon / divisor).ceil();
-
-        let mut x = Trajectory::new(f);
-        let mut ratios = Vec::new();
-        for (t, mut iterate) in (1_u32..).zip(rounds_on_path(f, outer as u64, inner as u64)) {
-            if control == "at-rest=true" {
-                iterate.fill(0.0);
+        // Both theorems bound the error by a/t + b/M.
+        let check = |method: &str, iterates: Vec<Vec<f64>>, [outer, inner, a, b]: [f64; 4]| {
+            let mut x = Trajectory::new(f);
+            let mut ratios = Vec::new();
+            for (t, mut iterate) in (1_u32..).zip(iterates) {
+                if control == "at-rest=true" {
+                    iterate.fill(0.0);
+                }
+                x.push(iterate);
+                ratios.push(x.error_of_mean() / (a / f64::from(t) + b / inner));
             }
-            x.push(iterate);
-            let bound = l * mixing_time / f64::from(t) + l / (inner * mixing_time);
-            ratios.push(x.error_of_mean() / bound);
-        }
 
-        let expected = [
-            ("iterations", outer),
-            ("inner", inner),
-            ("mean-over-accuracy", x.error_of_mean() / epsilon),
-            (
-                "worst-over-accuracy",
-                maximum(&x.errors_of_averages()) / epsilon,
-            ),
-            ("error-over-bound", maximum(&ratios)),
-        ];
-        assert_scalars(&run(&format!("{cell} {control}")), &expected);
+            let worst = maximum(&x.errors_of_averages());
+            let expected = [
+                ("iterations", outer),
+                ("inner", inner),
+                ("mean-over-accuracy", x.error_of_mean() / epsilon),
+                ("worst-over-accuracy", worst / epsilon),
+                ("error-over-bound", maximum(&ratios)),
+            ];
+            assert_scalars(&run(&format!("{cell} {method} {control}")), &expected);
+        };
+
+        let (a, b) = (l / w.gap.sqrt(), l * w.gap.sqrt());
+        let [outer, inner] = [a, b].map(|term| (2.0 * term / epsilon / divisor).ceil());
+        let iterates = rounds_on_path(f, outer as u64, inner as u64);
+        check("", iterates, [outer, inner, a, b]);
+
+        let (count, a) = (
+            (4.0 * l / epsilon / divisor).ceil(),
+            l / chebyshev.gap.sqrt(),
+        );
+        let iterates = conference_on_path(f, divisor * epsilon);
+        check("method=conference", iterates, [count, count, a, a]);
+    }
+}
+
+#[test]
+fn each_dual_step_exceeds_the_largest_permitted_one_by_its_closed_form() {
+    // On a path of 3 nodes, K = 1 and the eigenvalues of P_K(W) are 0, ½ and 3/2. So √γ' = 1/√3.
+    let f = Median::random(&[true, false, false], 4, &mut stream("instance"));
+    let [_, w, _] = PathGossip::all(3);
+    let eta = f64::sqrt(3.0) / f.local_lipschitz();
+    let count = (4.0 * f.local_lipschitz() / 0.5).ceil() as u64;
+
+    for (name, excess) in [
+        ("printed", 3.0 * eta),
+        ("eta-for-tau", 3.0),
+        ("corrected", 1.0),
+    ] {
+        let cell = format!("printed-step graph=path nodes=3 dimension=4 dual-step={name}");
+        let mut x = Trajectory::new(&f);
+        (0..count).for_each(|_| x.mspd(&w, eta / 3.0, count, excess, 0.0));
+        let projected = run(&format!("{cell} projection=true epsilon=0.5"));
+        projected.assert("mean-over-accuracy", x.error_of_mean() / 0.5);
+
+        // The linear part of the iteration is stable only for an excess below 4/3.
+        let outcome = &run(&format!("{cell} projection=false epsilon=0.1")).outcome;
+        assert_eq!(
+            matches!(outcome, Outcome::Diverged { .. }),
+            excess > 4.0 / 3.0
+        );
     }
 }
 

@@ -21,7 +21,7 @@ pub(super) fn root_gap(nodes: usize) -> f64 {
 pub(super) struct PathGossip {
     eigenvalues: Vec<f64>,
     /// The non-zero eigenvalues lie between this and 1.
-    gap: f64,
+    pub(super) gap: f64,
     pub(super) rounds: u64,
 }
 

@@ -1,8 +1,10 @@
-//! Calls the plain form without the experiments' adapter.
+//! Calls the plain forms without the experiments' adapter.
 
 use faer::Mat;
+use mspd::method::conference::{self, Parameters};
 use mspd::method::decay::iterates;
 use mspd::method::plain::Schedule;
+use mspd::method::{column_subgradients, gossip_matrix};
 use mspd::problems::LocalFunctions;
 
 use crate::method::path;
@@ -30,4 +32,21 @@ pub(super) fn rounds_on_path(f: &impl LocalFunctions, outer: u64, inner: u64) ->
     let eta = 1.0 / f.local_lipschitz() * graph.gap.sqrt();
     let rounds = iterates(&w, g, d, 1.0, Schedule { eta, outer, inner }, 0.0);
     rounds.iter().map(flatten).collect()
+}
+
+/// Returns the conference version's iterates on a path for the error ε, with one row per node.
+pub(super) fn conference_on_path(f: &impl LocalFunctions, epsilon: f64) -> Vec<Vec<f64>> {
+    let graph = path(f.nodes());
+    let parameters = Parameters::new(f.nodes(), 1.0, f.local_lipschitz(), graph.gap, epsilon);
+    let p = conference::accelerated_gossip(&gossip_matrix(&graph), graph.gap, parameters.rounds);
+    let g = |theta: &Mat<f64>| column_subgradients(f, theta);
+    conference::iterates(&p, g, f.dimension(), 1.0, parameters)
+        .map(|theta| {
+            theta
+                .col_iter()
+                .flat_map(faer::ColRef::iter)
+                .copied()
+                .collect()
+        })
+        .collect()
 }

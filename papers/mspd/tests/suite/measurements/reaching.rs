@@ -11,7 +11,7 @@ use mspd::problems::hard_path::HardPath;
 use mspd::problems::network::{Graph, Network};
 
 use super::naive::Trajectory;
-use super::plain_run::rounds_on_path;
+use super::plain_run::{conference_on_path, rounds_on_path};
 use super::{assert_scalars, cells, maximum, minimum, run, run_with, stream, tables};
 use crate::method::{medians, path};
 
@@ -100,22 +100,31 @@ impl Instance {
 }
 
 #[test]
-fn the_costs_of_the_plain_form() {
-    for (nodes, pairs) in [(9, 1), (6, 2)] {
+fn the_costs_of_the_plain_forms() {
+    for (nodes, pairs, k) in [(9, 1, 5), (6, 2, 3)] {
         let mut instance = Instance::new("path", nodes, pairs, false);
         instance.cell.insert_str(0, "plain-");
         let Instance { f, graph, .. } = &instance;
-        let inner = (2.0 * f.local_lipschitz() / f.accuracy() * graph.gap.sqrt()).ceil() as u64;
+        let x = f.local_lipschitz() / f.accuracy();
+        let inner = (2.0 * x * graph.gap.sqrt()).ceil() as u64;
 
-        let mut x = Trajectory::new(f);
-        let earlier_rounds = rounds_on_path(f, 400, inner)
-            .into_iter()
-            .position(|iterate| {
+        for (method, rounds, inner, iterates) in [
+            ("journal", 1, inner, rounds_on_path(f, 400, inner)),
+            (
+                "conference",
+                k,
+                (4.0 * x).ceil() as u64,
+                conference_on_path(f, f.accuracy()),
+            ),
+        ] {
+            let mut x = Trajectory::new(f);
+            let earlier = iterates.into_iter().position(|iterate| {
                 x.push(iterate);
                 maximum(&x.errors_of_averages()) <= f.accuracy()
             });
-        let rounds = earlier_rounds.expect("MSPD converges") as u64 + 1;
-        instance.assert_costs("journal", 1, &[(inner, rounds)]);
+            let iterations = earlier.expect("MSPD converges") as u64 + 1;
+            instance.assert_costs(method, rounds, &[(inner, iterations)]);
+        }
     }
 }
 
@@ -129,11 +138,7 @@ fn the_costs_of_each_version_of_mspd() {
     ] {
         let Instance { graph, f, .. } = &instance;
         let x = f.local_lipschitz() / f.accuracy();
-        for (rule, m) in [
-            ("", x),
-            ("inner-steps=triple", 3.0 * x),
-            ("inner-steps=quadratic", x * x / 29.0),
-        ] {
+        for (rule, m) in [("", x), ("inner-steps=quadratic", x * x / 29.0)] {
             for (method, gossip, rounds, m) in [
                 (
                     "journal",
@@ -143,6 +148,7 @@ fn the_costs_of_each_version_of_mspd() {
                 ),
                 ("single-step", Gossip::plain(graph), 1, m),
                 ("mspd", Gossip::chebyshev(graph), k, m),
+                ("conference", Gossip::chebyshev(graph), k, 4.0 * m),
             ] {
                 let inner = m.ceil() as u64;
                 let iterations = instance.mspd_iterations(&gossip, inner);
@@ -227,7 +233,7 @@ fn cells_reuse_only_the_costs_of_identical_runs() {
         "nodes=3",
         "pairs=2",
         "method=mspd",
-        "inner-steps=triple",
+        "inner-steps=quadratic",
         "communication-alone=true",
         "",
     ] {

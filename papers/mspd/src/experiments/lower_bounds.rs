@@ -1,126 +1,25 @@
-//! Experiments on the journal's theorems: MSPD's printed schedule, and the lower bounds.
-
-use std::marker::PhantomData;
+//! The lower bounds: Theorems 8 and 14 of the journal version, and 2 and 3 of the conference version.
 
 use harness_cell::ranges::{BoundedInt, Within};
-use harness_cell::{CellContext, CellError, CellResult, Experiment, Outcome, Setup, Shared};
+use harness_cell::{CellContext, CellError, CellResult, Experiment, Outcome};
 use serde::Deserialize;
 
 use crate::experiments::reaching::Nodes;
-use crate::extremes::{max_or_nan, min_or_nan};
+use crate::extremes::min_or_nan;
 use crate::fast::fused::{Descent, PrimalDual, decreasing, simulation};
 use crate::fast::gossip::Gossip;
 use crate::fast::primal_dual::iterations_within;
-use crate::method::adapter::PlainMspd;
-use crate::method::plain::Schedule;
 use crate::method::{Graph, Iterates, Mspd};
 use crate::problems::LocalFunctions;
-use crate::problems::errors::suboptimality;
-use crate::problems::hard_path::HardPath;
 use crate::problems::worst_case::WorstCase;
 
-/// A problem with a target accuracy below its lower bound.
-pub(crate) trait Target: LocalFunctions {
-    /// Returns the accuracy ε.
-    fn target(&self) -> f64;
-}
-
-impl Target for HardPath {
-    fn target(&self) -> f64 {
-        self.accuracy()
-    }
-}
-
-impl Target for WorstCase {
-    fn target(&self) -> f64 {
-        0.5 * self.floor()
-    }
-}
-
-type Horizon = BoundedInt<1, 3_000>;
-type Delay = Within<1, 1_000_000>;
-
-/// A path with the worst-case function of Theorem 14.
-#[derive(Debug, Deserialize)]
-pub(crate) struct WorstCasePath {
-    nodes: Nodes,
-    horizon: Horizon,
-    delay: Delay,
-}
-
-impl Shared for WorstCasePath {
-    const STREAMS: &'static [&'static str] = &[];
-
-    type Made = (Graph, WorstCase);
-
-    fn make(&self, _: &Setup<'_, '_>) -> Result<Self::Made, CellError> {
-        let nodes = self.nodes.size();
-        let group = Theorem::Decentralised.group_size(nodes);
-        let problem = WorstCase::new(nodes, group, *self.horizon, *self.delay);
-        Ok((path(nodes)?, problem))
-    }
-
-    fn bytes((graph, _): &Self::Made) -> usize {
-        24 * graph.nodes
-    }
-}
+pub(super) type Horizon = BoundedInt<1, 3_000>;
+pub(super) type Delay = Within<1, 1_000_000>;
 
 /// Returns the path with the given number of nodes.
 pub(super) fn path(nodes: usize) -> Result<Graph, CellError> {
     let edges: Vec<_> = (1..nodes).map(|node| (node - 1, node)).collect();
     Graph::from_edges(nodes, &edges).map_err(|error| CellError::Bug(error.to_string()))
-}
-
-/// Runs the plain form on the problem `S`, and compares its error with ε and with Theorem 18.
-#[derive(Debug, Deserialize)]
-#[serde(deny_unknown_fields, rename_all = "kebab-case", bound = "")]
-pub(crate) struct JournalSchedule<S> {
-    /// The divisor of the printed T and M, as a control.
-    shorten: Option<BoundedInt<1, 1_000>>,
-    /// Whether the iterates stay at the starting point, as a control.
-    #[serde(default)]
-    at_rest: bool,
-    #[serde(skip)]
-    on: PhantomData<S>,
-}
-
-impl<P: Target, S: Shared<Made = (Graph, P)>> Experiment for JournalSchedule<S> {
-    fn run(&self, cell: &CellContext<'_>) -> CellResult {
-        let (graph, problem) = &*cell.shared::<S>()?;
-        // T and M are proportional to 1/ε.
-        let divisor = self.shorten.map_or(1.0, |divisor| *divisor as f64);
-        let mut method = PlainMspd::new(graph, problem, divisor * problem.target());
-        if self.at_rest {
-            method.schedule.eta = 0.0;
-        }
-        let Schedule { outer, inner, .. } = method.schedule;
-
-        let mut iterates = Iterates::zeros(problem.nodes(), problem.dimension());
-        let mut error = f64::NAN;
-        let mut over_bound = 0.0_f64;
-        for (t, solution) in (1..).zip(method.solutions(&mut iterates)) {
-            cell.check_stop()?;
-            error = suboptimality(problem, &solution);
-            let bound = upper_bound(problem, graph.gap.sqrt(), t, inner);
-            over_bound = max_or_nan(over_bound, error / bound);
-        }
-
-        let errors = iterates.errors(problem);
-        cell.scalars(&[
-            ("mean-over-accuracy", error / problem.target()),
-            ("worst-over-accuracy", errors.worst / problem.target()),
-            ("error-over-bound", over_bound),
-            ("iterations", outer as f64),
-            ("inner", inner as f64),
-        ])?;
-        Ok(Outcome::Done)
-    }
-}
-
-/// Returns Theorem 18's bound on the error after t iterations of M local steps: RL (1/(√γ t) + √γ/M).
-fn upper_bound(problem: &impl LocalFunctions, root_gamma: f64, t: u64, m: u64) -> f64 {
-    let rl = problem.radius() * problem.local_lipschitz();
-    rl * (1.0 / (root_gamma * t as f64) + root_gamma / m as f64)
 }
 
 /// Measures the lowest error of any node until time t, on the worst-case function built for t.
@@ -138,7 +37,7 @@ pub(crate) struct LowerBound {
 
 #[derive(Clone, Copy, Debug, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-enum Theorem {
+pub(super) enum Theorem {
     /// Theorem 8: the two end nodes hold the function.
     Centralised,
     /// Theorem 14: the outer thirds of the path hold it.
@@ -147,7 +46,7 @@ enum Theorem {
 
 impl Theorem {
     /// Returns the number of nodes at each end of the path that hold the function.
-    const fn group_size(self, nodes: usize) -> usize {
+    pub(super) const fn group_size(self, nodes: usize) -> usize {
         match self {
             Self::Centralised => 1,
             Self::Decentralised => (nodes + 1) / 3,

@@ -1,4 +1,4 @@
-//! The conference version of MSPD (NeurIPS 2018, Algorithm 2) as plain Rust. Numbered comments give
+//! The conference version of MSPD (2018, Algorithm 2) as plain Rust. Numbered comments give
 //! the algorithm's lines. As in the paper, Θ has one column per node.
 //!
 //! We correct the dual step size σ, and add the projection onto the ball. This code takes MSPD's steps

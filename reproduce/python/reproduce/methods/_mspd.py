@@ -90,7 +90,8 @@ def mspd(
         accuracy: The excess loss ε to guarantee, which takes at least 4 (RL/ε)² subgradients per node.
         outer: The number of gossip steps T, instead of `accuracy`.
         inner: The number of subgradient steps M after each, instead of `accuracy`.
-        version: "journal" gossips once per outer iteration; "conference" uses Chebyshev acceleration.
+        version: "journal" gossips once per outer iteration; "conference" uses Chebyshev acceleration, and
+            our correction of that paper's misprinted dual step size.
         step_factor: A factor on the theorem's primal step size. The guarantee needs 1, and much larger values
             can end worse than the start.
         decay: The power p in a further factor (1 − t/T)ᵖ for outer iteration t. The paper and its guarantee have 0.

@@ -254,7 +254,7 @@ fn folder_of(path: &Path) -> &Path {
 }
 
 /// Reads a file, or returns `None` if it does not exist.
-pub(crate) fn read_if_present(path: &Path) -> Result<Option<Vec<u8>>, ReportError> {
+pub fn read_if_present(path: &Path) -> Result<Option<Vec<u8>>, ReportError> {
     match fs::read(path) {
         Ok(bytes) => Ok(Some(bytes)),
         Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(None),

@@ -9,6 +9,7 @@ use minijinja::value::{Serde, ValueKind};
 use minijinja::{Value, context};
 use serde::ser::{Error as _, Serialize, Serializer};
 
+use crate::misread::misread;
 use crate::page::{StatementRow, fill_in_numbers, is_matched};
 use crate::results::{JudgedClaim, Results};
 use harness_formats::axes_text::encode;
@@ -119,6 +120,19 @@ pub(crate) fn conclusion(
         Some(context! { claim => &claim.id, reason => claim.detached.as_ref()? })
     });
 
+    let misread = results.judged().flat_map(|(claim, finding)| {
+        misread(claim, finding).into_iter().map(|it| {
+            context! {
+                claim => &claim.id,
+                test => it.test,
+                verdict => it.verdict.name(),
+                source => &it.mark.source,
+                reason => &it.mark.because,
+                successor => &it.mark.successor,
+            }
+        })
+    });
+
     let document = context! {
         schema => 1,
         // Shows that a paper's own report was written with `digests.json`.
@@ -132,6 +146,7 @@ pub(crate) fn conclusion(
         superseded => unless_empty(superseded.collect()),
         withdrawn => unless_empty(withdrawn.collect()),
         detached => unless_empty(detached.collect()),
+        misread => unless_empty(misread.collect()),
         main => counts_object(&conclusion.main),
         other => counts_object(&conclusion.other),
         revisions => revisions.collect::<Value>(),

@@ -22,6 +22,7 @@ pub mod held_out;
 mod index;
 mod json;
 mod kind;
+mod misread;
 mod names;
 pub mod number;
 mod own_data;
@@ -51,7 +52,7 @@ pub use export::{Format, RoCrate, export_as, latex, write_export, write_runs_par
 pub use figure::{LARGEST_SVG, history_chart};
 pub use files::{
     Files, Synced, check_place, is_free_for_page, is_same_file, lock as lock_folder,
-    write_atomically,
+    read_if_present, write_atomically,
 };
 pub use harness_formats::error::ReportError;
 pub use harness_formats::escape::{code, escape_markdown as prose, escape_outside_code};

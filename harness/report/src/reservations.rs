@@ -138,16 +138,20 @@ fn changed_tests(reservations: &Reservations) -> Option<String> {
     })
 }
 
-/// Returns the claims whose revisions declare a failure, unless they count as [`set_aside_failures`].
+/// Returns the claims that were changed after a failure that their revisions declare or a confirmation records, unless
+/// they count as [`set_aside_failures`].
 pub(crate) fn changed_failures(results: &Results<'_>, conclusion: &Conclusion) -> Vec<String> {
     let set_aside = set_aside_failures(results, conclusion);
     let claims = results.manifest.claims.iter();
-    let failed = claims.filter(|claim| claim.revisions.iter().any(|it| it.has_failed));
-    let ids: BTreeSet<&String> = failed.map(|claim| &claim.id).collect();
+    let failed = claims.filter(|claim| claim.is_changed_after_failure());
+    let mut ids: BTreeSet<&String> = failed.map(|claim| &claim.id).collect();
+    let earlier = results.evidence.earlier_failures();
+    let changed = earlier.filter(|it| it.is_changed && !results.manifest.is_misread(&it.claim));
+    ids.extend(changed.map(|it| &it.claim));
     ids.difference(&set_aside).map(|id| (*id).clone()).collect()
 }
 
-/// Returns the claims that failed, and were then superseded, withdrawn or reclassified.
+/// Returns the claims that failed, and were then superseded, withdrawn, reclassified or deleted, but not misread.
 pub(crate) fn set_aside_failures<'a>(
     results: &'a Results<'_>,
     conclusion: &'a Conclusion,
@@ -175,5 +179,12 @@ pub(crate) fn set_aside_failures<'a>(
         **verdict == Verdict::NotReproduced && !deciding.contains(id.as_str())
     });
     let failed = failed.chain(lost.map(|(id, _)| id));
-    failed.chain(&conclusion.reclassified).collect()
+
+    let retired = results.evidence.retired.iter();
+    let deleted = retired.filter(|(id, it)| it.has_failed && results.manifest.claim(id).is_none());
+    let failed = failed.chain(deleted.map(|(id, _)| id));
+    let failed = failed.chain(&conclusion.reclassified);
+    failed
+        .filter(|id| !results.manifest.is_misread(id))
+        .collect()
 }

@@ -1,7 +1,7 @@
 //! The stability of verdicts under other root seeds.
 
 use std::borrow::Borrow;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
 use harness_core::axes::Axes;
@@ -25,11 +25,16 @@ use harness_formats::{column, table};
 /// The last column exists only in tables that have a row for it.
 const COLUMNS: [&str; 7] = ["cells", "seed", "claim", "test", "group", "values", "audit"];
 
+/// The prefix of a value in the column `cells` that belongs only to the claim of its row.
+const OF_CLAIM: &str = "claim:";
+
 /// The claims of one paper measured under several root seeds.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Stability {
-    /// A digest of the cells and of what the committed report measured in them.
+    /// A digest of all claims' cells and of what the committed report measured in them. Only versions up to 0.15 wrote it.
     pub cells: String,
+    /// The digest of each claim, by the index of the first seed under which it was measured with that digest, and its id.
+    pub digests: BTreeMap<(usize, String), String>,
     /// The measurements and the tables of tuning under each seed. The measurements of controls are not kept, and
     /// versions up to 0.14 kept no tables.
     pub seeds: Vec<Report>,
@@ -42,6 +47,8 @@ pub struct JudgedSeeds {
     pub size: Size,
     /// As [`Stability::cells`].
     pub cells: String,
+    /// As [`Stability::digests`].
+    pub digests: BTreeMap<(usize, String), String>,
     findings: Vec<Vec<Finding>>,
 }
 
@@ -141,11 +148,6 @@ impl Stability {
             &COLUMNS[..COLUMNS.len() - 1]
         };
         for row in rows(path, &bytes, columns)? {
-            let cells = row.text("cells")?;
-            if !cells.is_empty() {
-                cells.clone_into(&mut stability.cells);
-            }
-
             let seed: usize = row.value("seed")?;
             if seed == stability.seeds.len() {
                 stability.seeds.push(Report::default());
@@ -155,6 +157,14 @@ impl Stability {
             }
 
             let claim = row.text("claim")?;
+            let cells = row.text("cells")?;
+            if let Some(digest) = cells.strip_prefix(OF_CLAIM) {
+                let key = (seed, claim.to_owned());
+                stability.digests.insert(key, digest.to_owned());
+            } else if !cells.is_empty() {
+                cells.clone_into(&mut stability.cells);
+            }
+
             let test = row.text("test")?;
             let group = row.decoded("group", decode)?;
             let audit = if has_audit { row.text("audit")? } else { "" };
@@ -188,7 +198,7 @@ impl Stability {
     }
 
     /// Returns the bytes of `<slug>.csv`: one row for each seed, test and group, with the values of all replicates
-    /// in order, or as `REPLICATE=VALUE` after a gap. Only the first row has the digest in `cells`.
+    /// in order, or as `REPLICATE=VALUE` after a gap. Only the first row of a claim has its digest in `cells`.
     ///
     /// A row without a claim belongs to the table of tuning that `test` names, and has its metric in `audit`.
     pub fn to_csv(&self) -> Vec<u8> {
@@ -221,9 +231,16 @@ impl Stability {
             }
         }
 
-        let digests = std::iter::once(self.cells.as_str()).chain(std::iter::repeat(""));
+        let mut unwritten = self.digests.clone();
+        let mut of_table = Some(self.cells.clone());
+        let digests = lines.iter().map(|(seed, [claim, ..])| {
+            let of_claim = unwritten.remove(&(*seed as usize, claim.clone()));
+            let of_claim = of_claim.map(|digest| format!("{OF_CLAIM}{digest}"));
+            of_claim.or_else(|| of_table.take()).unwrap_or_default()
+        });
+        let digests: Vec<String> = digests.collect();
         let mut columns = vec![
-            column("cells", digests.take(lines.len())),
+            column("cells", digests.iter().map(String::as_str)),
             column("seed", lines.iter().map(|(seed, _)| *seed)),
         ];
         for (index, name) in COLUMNS[2..].iter().enumerate() {
@@ -242,6 +259,7 @@ impl Stability {
         JudgedSeeds {
             size,
             cells: self.cells.clone(),
+            digests: self.digests.clone(),
             findings: seeds.map(|it| it.findings(manifest, kind, size)).collect(),
         }
     }
@@ -275,6 +293,17 @@ fn decode_summary(text: &str) -> Result<Summary, String> {
 }
 
 impl JudgedSeeds {
+    /// Returns a copy without the findings of these claims; `None` if no tested claim is left.
+    pub fn without(&self, claims: &BTreeSet<String>) -> Option<Self> {
+        let mut others = self.clone();
+        for findings in &mut others.findings {
+            findings.retain(|finding| !claims.contains(&finding.claim));
+        }
+        let mut findings = others.findings.iter().flatten();
+        let is_tested = findings.any(|finding| finding.verdict != Verdict::Untested);
+        is_tested.then_some(others)
+    }
+
     /// Returns a claim's verdict under each seed.
     pub(crate) fn verdicts(&self, claim: &str) -> impl Iterator<Item = Verdict> {
         self.findings

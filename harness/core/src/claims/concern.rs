@@ -1,7 +1,7 @@
 //! The rule for doubts: one that could change a verdict makes it inconclusive, unless the claim accepts it.
 
 use super::finding::{Finding, Verdict};
-use super::judge::verdict_of;
+use super::judge::counted_verdict;
 use super::reason::REMEDY;
 use crate::model::{Claim, Concern, Rules};
 
@@ -43,7 +43,7 @@ impl Finding {
             for index in parts {
                 self.parts[*index].withhold();
             }
-            self.verdict = verdict_of(&self.parts);
+            self.verdict = counted_verdict(claim, &self.parts);
             if self.verdict == Verdict::Inconclusive && self.cause.is_empty() {
                 self.cause = concern.cause(&claim.rules, &fact, other_remedy);
                 self.raised = Some(concern);

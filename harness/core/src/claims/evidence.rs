@@ -1,6 +1,6 @@
 //! The results that are recorded beside a paper's reports, and that its answer and pages take into account.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use super::finding::{Finding, Verdict};
 use crate::model::HeldOutRun;
@@ -18,6 +18,8 @@ pub struct Evidence {
     pub is_full_size_stale: bool,
     /// The full-size results of the claims that run only on request.
     pub on_request: Vec<RecordedClaim>,
+    /// The former main claims, which the manifest has deleted or given another kind, by id.
+    pub retired: BTreeMap<String, RetiredClaim>,
 }
 
 impl Evidence {
@@ -32,19 +34,48 @@ impl Evidence {
         findings.find(|finding| finding.claim == claim && finding.verdict != Verdict::Untested)
     }
 
+    /// Returns the failures in confirmations that no longer give their claim's verdict.
+    pub fn earlier_failures(&self) -> impl Iterator<Item = &EarlierFailure> {
+        self.confirmation.iter().flat_map(|it| &it.earlier_failures)
+    }
+
     /// Returns the full-size result of the statement with this index, if it may be quoted.
     pub fn at_full_size(&self, statement: usize) -> Option<&FullSizeStatement> {
         self.full_size.as_ref()?.statements.get(statement)
     }
 }
 
-/// The run that repeats the claims of the statements on new random numbers.
+/// The runs that repeat the claims of the statements on new random numbers. Each claim's latest one counts.
 #[derive(Clone, Debug, Default)]
 pub struct Confirmation {
-    /// The verdicts that count, by claim id. Of an outdated run, these are only the failures.
+    /// The verdicts that count, by claim id. Of a claim that has changed since its run, only a failure does.
     pub verdicts: BTreeMap<String, Verdict>,
     /// The finding of each claim, in the order of the manifest; empty if its measurements give no verdict that counts.
     pub findings: Vec<Finding>,
+    /// The root seeds of the runs that count.
+    pub seeds: BTreeSet<u64>,
+    /// The failures that a later run has replaced, or that only misread tests caused, oldest first.
+    pub earlier_failures: Vec<EarlierFailure>,
+}
+
+/// A claim's failure in a confirmation that no longer gives its verdict.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct EarlierFailure {
+    /// The claim's id.
+    pub claim: String,
+    /// The root seed of that run; `None` if an earlier version has not recorded it.
+    pub seed: Option<u64>,
+    /// Whether the test has changed since. If not, either the code was corrected or the failed test is misread.
+    pub is_changed: bool,
+}
+
+/// A former main claim, as of its last full-size report.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct RetiredClaim {
+    /// Whether it had been changed after its results were seen.
+    pub is_revised: bool,
+    /// Whether it had failed, in that report or before a change.
+    pub has_failed: bool,
 }
 
 /// The recorded result of a claim that runs only on request.

@@ -262,8 +262,15 @@ impl Finding {
         self.claim == claim.id
             && self.verdict == Verdict::NotReproduced
             && claim.kind == Kind::SelfTest
-            && claim.withdrawn.is_none()
-            && claim.superseded_by.is_none()
+            && !claim.is_set_aside()
+    }
+
+    /// Returns the verdict of one test alone, even if it is misread.
+    pub fn verdict_of_test(&self, test: &Test) -> Verdict {
+        if self.verdict == Verdict::Untested {
+            return Verdict::Untested;
+        }
+        super::verdict_of(self.parts_of(test))
     }
 
     /// Returns the deciding part: the first that is missed, else the first that is undecided, else the one
@@ -374,6 +381,16 @@ fn uncontrolled_reason<'a>(claim: &'a Claim, test: &'a Test) -> Option<&'a str> 
     test.uncontrolled.as_deref().or(of_claim)
 }
 
+/// Leaves out the parts of misread tests, unless there are no others, as under a control that is only for such a test.
+pub(super) fn counted<'a>(
+    parts: impl Iterator<Item = &'a Part> + Clone,
+    claim: &Claim,
+) -> impl Iterator<Item = &'a Part> + Clone {
+    let is_counted = move |part: &Part| !claim.misread_tests.contains_key(&part.test);
+    let has_counted = parts.clone().any(is_counted);
+    parts.filter(move |part| !has_counted || is_counted(part))
+}
+
 fn deciding<'a>(
     parts: &(impl Iterator<Item = &'a Part> + Clone),
     claim: &Claim,
@@ -394,6 +411,7 @@ fn first_deciding<'a>(
     parts: &(impl Iterator<Item = &'a Part> + Clone),
     claim: &Claim,
 ) -> Option<&'a Part> {
+    let parts = counted(parts.clone(), claim);
     for state in [PartState::Missed, PartState::Undecided] {
         if let Some(part) = parts.clone().find(|part| part.state == state) {
             return Some(part);

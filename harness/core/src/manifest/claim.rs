@@ -3,12 +3,12 @@
 use super::control::{self, ControlDraft};
 use super::curve::CurveDraft;
 use super::experiment::{ExperimentDraft, Shared, named};
-use super::keys::{CONTROL, REVISION, TEST};
+use super::keys::{CONTROL, MISREAD, REVISION, TEST};
 use super::reader::{Node, Table, forbid};
 use super::test::{self, TestDraft};
 use super::{claim_rules, one_line};
 use crate::diagnostics::Problem;
-use crate::model::{Claim, Deviation, Kind, Manifest, Revision, Test};
+use crate::model::{Claim, Deviation, Kind, Manifest, Misreading, Revision, Test};
 
 /// A claim with its source node and the drafts of its tests and controls.
 pub(super) struct ClaimDraft<'a> {
@@ -53,6 +53,12 @@ pub(super) fn claim<'a>(
 
     let kinds = Kind::ALL.map(|kind| (kind.name(), kind));
     let figure = table.get("figure");
+    let misread = misreading(node);
+    let misread_tests = tests
+        .iter()
+        .filter_map(|draft| Some((draft.test.name.clone(), misreading(draft.node)?)));
+    let successor = table.get("superseded-by").and_then(Node::line);
+    let successor = successor.or(misread.as_ref().map(|it| it.successor.as_str()));
     let claim = Claim {
         id: identifier(table),
         says: table.text("says"),
@@ -77,12 +83,11 @@ pub(super) fn claim<'a>(
         expects_failed_runs: table.optional_text("expects-failed-runs"),
         revisions: table.get("revised").map(revisions).unwrap_or_default(),
         reclassified: table.optional_text("reclassified"),
-        superseded_by: table
-            .get("superseded-by")
-            .and_then(Node::line)
-            .map(str::to_owned),
+        superseded_by: successor.map(str::to_owned),
         withdrawn: table.optional_text("withdrawn"),
         detached: table.optional_text("detached"),
+        misread,
+        misread_tests: misread_tests.collect(),
     };
     ClaimDraft {
         claim,
@@ -103,8 +108,19 @@ pub(super) fn revisions(node: Node<'_>) -> Vec<Revision> {
         earlier_criterion: table.text("earlier-criterion"),
         earlier_result: table.text("earlier-result"),
         has_failed: table.flag("failed"),
+        test: table.get("test").and_then(Node::line).map(str::to_owned),
     });
     revisions.collect()
+}
+
+/// Reads the key `misread` of a claim or a test.
+fn misreading(owner: Node<'_>) -> Option<Misreading> {
+    let table = owner.get("misread")?.table(&MISREAD)?;
+    Some(Misreading {
+        source: table.line("source"),
+        because: table.text("because").trim().to_owned(),
+        successor: table.line("successor"),
+    })
 }
 
 /// Checks the keys that depend on the claim's form: one-line, long or untested.

@@ -1,6 +1,6 @@
 //! Claims, tests and controls.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use super::answers::Sentence;
 use super::selection::Selection;
@@ -54,12 +54,28 @@ pub struct Claim {
     pub withdrawn: Option<String>,
     /// The reason that it decides no statement.
     pub detached: Option<String>,
+    /// Why the whole claim is not what the paper says. It then decides no statement.
+    pub misread: Option<Misreading>,
+    /// The single tests that are not what the paper says, by name. They are measured, but do not enter the verdict.
+    pub misread_tests: BTreeMap<String, Misreading>,
 }
 
 impl Claim {
     /// Returns whether it was changed after its results were seen.
     pub const fn is_revised(&self) -> bool {
         !self.revisions.is_empty()
+    }
+
+    /// Returns whether it failed and was then changed, in a test that is not misread.
+    pub fn is_changed_after_failure(&self) -> bool {
+        let is_misread = |test: &String| self.misread_tests.contains_key(test);
+        let mut failures = self.revisions.iter().filter(|it| it.has_failed);
+        self.misread.is_none() && failures.any(|it| !it.test.as_ref().is_some_and(is_misread))
+    }
+
+    /// Returns whether it no longer counts in its own right, because it is superseded, misread or withdrawn.
+    pub const fn is_set_aside(&self) -> bool {
+        self.superseded_by.is_some() || self.withdrawn.is_some()
     }
 
     /// Returns the test with this name.
@@ -100,6 +116,19 @@ pub struct Revision {
     pub earlier_result: String,
     /// Whether the claim decided the answer, and had failed before the change.
     pub has_failed: bool,
+    /// The only test that was changed; `None` if the manifest names none.
+    pub test: Option<String>,
+}
+
+/// The finding that a claim or a test asks something that the paper does not say: `misread`.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Misreading {
+    /// The passage that shows the mistake.
+    pub source: String,
+    /// What that passage says instead.
+    pub because: String,
+    /// The id of the claim that tests the correct reading.
+    pub successor: String,
 }
 
 /// The kind of a claim, which decides where it is counted.

@@ -30,7 +30,7 @@ pub struct Statement {
 }
 
 impl Statement {
-    /// Returns the ids of each claim that decides it and of that claim's successors, without detached claims.
+    /// Returns the ids of each claim that decides it and of that claim's successors, without detached and misread claims.
     pub fn lineages(&self) -> Vec<Vec<&str>> {
         let lineages = self.lineages.iter();
         lineages
@@ -47,12 +47,26 @@ impl Statement {
         predecessors.retain(|id| lineage(id, find).iter().any(is_listed));
         predecessors.sort();
 
-        let is_attached = |id: &&str| find(id).is_none_or(|claim| claim.detached.is_none());
+        let decides = |claim: &Claim| claim.detached.is_none() && claim.misread.is_none();
+        let is_attached = |id: &&str| find(id).is_none_or(decides);
         let lineages = self.claims.iter().chain(predecessors).map(|id| {
             let ids = lineage(id, find).into_iter().filter(is_attached);
             ids.map(str::to_owned).collect()
         });
         self.lineages = lineages.collect();
+    }
+
+    /// Lists the successor of each misread claim in its place.
+    pub(crate) fn replace_misread(&mut self, all: &[Claim]) {
+        let find = |id: &str| all.iter().find(|claim| claim.id == id);
+        let is_misread = |id: &str| find(id).is_some_and(|claim| claim.misread.is_some());
+        let mut ids: Vec<String> = Vec::new();
+        for id in &self.claims {
+            let successor = lineage(id, find).into_iter().find(|id| !is_misread(id));
+            let successor = successor.map(str::to_owned);
+            ids.extend(successor.filter(|successor| !ids.contains(successor)));
+        }
+        self.claims = ids;
     }
 }
 

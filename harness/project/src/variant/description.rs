@@ -112,6 +112,7 @@ fn clear_history(manifest: &mut Manifest, original: &Manifest) {
             claim.superseded_by = None;
             claim.withdrawn = None;
             claim.detached = None;
+            claim.misread = None;
         }
     }
 }

@@ -67,6 +67,7 @@ impl PaperList<'_> {
             .flag("revised", |row| row.claim.is_revised())
             .flag("superseded", |row| row.claim.superseded_by.is_some())
             .flag("withdrawn", |row| row.claim.withdrawn.is_some())
+            .flag("misread", |row| row.claim.misread.is_some())
             .text("test", |row| row.lead.map(|part| part.test.as_str()))
             .text("group", |row| row.group.as_deref())
             .float("estimate", |row| row.lead.map(|part| part.estimate))

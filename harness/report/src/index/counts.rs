@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use harness_core::claims::{Basis, Holds, Verdict};
+use harness_core::claims::{Basis, Holds, MainTests, Revised, Verdict};
 use harness_core::manifest::Setting;
 use minijinja::{Value, context};
 
@@ -24,7 +24,6 @@ pub(super) fn counts(papers: &[&Results<'_>]) -> Value {
         .clone()
         .map(|judged| &judged.statement)
         .filter(|one| one.setting == Some(Setting::Authors) || !one.authors_claims.is_empty());
-    let main = conclusions.iter().map(|conclusion| &conclusion.main);
 
     let resting_on = |basis: Basis| {
         let all = papers.iter().map(|results| sources(results.manifest));
@@ -51,12 +50,23 @@ pub(super) fn counts(papers: &[&Results<'_>]) -> Value {
         results => statements.count(),
         tested => tested.count(),
         as_published => as_published.count(),
-        revised => main.clone().map(|counts| counts.revised.len()).sum::<usize>(),
-        main_tests => main.map(harness_core::claims::Counts::total).sum::<usize>(),
         compared => matches.len(),
         matched => matches.iter().filter(|is_matched| **is_matched).count(),
-        ..context! { ..second_runs(papers), ..problems(papers) }
+        ..context! { ..main_tests(papers), ..second_runs(papers), ..problems(papers) }
     }
+}
+
+/// Counts the revised main claims: in all, in the authors' experiments, and among our own and the retired ones.
+fn main_tests(papers: &[&Results<'_>]) -> Value {
+    let (mut authors, mut own) = (Revised::default(), Revised::default());
+    for results in papers {
+        let counts = MainTests::new(results.manifest, &results.evidence);
+        authors = authors + counts.authors;
+        own = own + counts.own;
+    }
+
+    let view = |Revised { revised, total }| context! { revised, total };
+    context! { main_tests => view(authors + own), authors_tests => view(authors), own_tests => view(own) }
 }
 
 /// Counts the papers whose second run gave the same results, and names the others.

@@ -10,9 +10,11 @@ use harness_core::manifest::Manifest;
 use harness_core::size::Size;
 use minijinja::{Value, context};
 
+use super::statements::earlier_failure;
 use super::text;
 use super::words::{distance_from_bound, measured_and_criterion};
 use crate::figure::worst_parts;
+use crate::misread::misread;
 use crate::number::significant;
 use crate::results::{JudgedClaim, Results};
 use crate::stability::JudgedSeeds;
@@ -56,6 +58,7 @@ pub(crate) fn claim_view(
             measured => measured_part(manifest, claim, part),
             criterion => text::criterion(part),
             state => text::state(part),
+            is_misread => claim.misread_tests.contains_key(&part.test),
         }
     });
     let controls = claim
@@ -105,7 +108,7 @@ pub(crate) fn claim_view(
         parts => parts.collect::<Value>(),
         part_count => all.len(),
         experiments => experiments.into_iter().collect::<Value>(),
-        ..history_view(results, claim)
+        ..history_view(results, claim, finding)
     }
 }
 
@@ -139,7 +142,7 @@ fn control_view(
 }
 
 /// Returns the template data on what happened to a claim after its first results: changes, and a second run.
-fn history_view(results: &Results<'_>, claim: &Claim) -> Value {
+fn history_view(results: &Results<'_>, claim: &Claim, finding: &Finding) -> Value {
     let Results { manifest, size, .. } = results;
     let revisions = claim.revisions.iter().map(|revision| {
         context! {
@@ -154,7 +157,18 @@ fn history_view(results: &Results<'_>, claim: &Claim) -> Value {
         .as_ref()
         .filter(|successor| manifest.claim(successor).is_some());
 
+    let misread = misread(claim, finding).into_iter().map(|it| {
+        context! {
+            test => it.test.map(escape_markdown),
+            verdict => text::verdict_word(claim.kind, it.verdict),
+            source => as_clause(&it.mark.source),
+            because => escape_markdown(&it.mark.because),
+            successor => manifest.claim(&it.mark.successor).map(|claim| &claim.id),
+        }
+    });
+
     let (id, evidence) = (&claim.id, &results.evidence);
+    let earlier_failures = evidence.earlier_failures().filter(|it| it.claim == *id);
     let second = match (evidence.second_verdict(id), evidence.second_finding(id)) {
         (Some(verdict), Some(finding)) if *size == Size::Paper => {
             // Another test may have decided the second run.
@@ -172,8 +186,11 @@ fn history_view(results: &Results<'_>, claim: &Claim) -> Value {
         reclassified => claim.reclassified.as_ref().map(|reason| escape_markdown(reason.trim())),
         detached => claim.detached.as_ref().map(|reason| escape_markdown(reason.trim())),
         withdrawn => claim.withdrawn.as_ref().map(|reason| escape_markdown(reason.trim())),
+        is_misread => claim.misread.is_some(),
+        misread => misread.collect::<Value>(),
         successor,
         second,
+        earlier_failures => earlier_failures.map(earlier_failure).collect::<Value>(),
     }
 }
 

@@ -1,7 +1,7 @@
 //! A paper's statements and published numbers in words, for its pages, the terminal and `conclusion.json`.
 
 use harness_core::Size;
-use harness_core::claims::{FullSizeStatement, JudgedStatement, Verdict};
+use harness_core::claims::{EarlierFailure, FullSizeStatement, JudgedStatement, Verdict};
 use harness_core::manifest::{Published, Statement};
 
 use super::failures::{cause, deciding_test, has_failed_cell};
@@ -123,9 +123,9 @@ impl Results<'_> {
         }
 
         // The statement quotes tables, but a confirmation repeats only the measurements of claims.
-        let claims = self.judged().filter(|(claim, _)| {
-            ids.contains(&claim.id) && claim.superseded_by.is_none() && claim.withdrawn.is_none()
-        });
+        let claims = self
+            .judged()
+            .filter(|(claim, _)| ids.contains(&claim.id) && !claim.is_set_aside());
         let pairs = claims.filter_map(|(claim, first)| {
             let id = &claim.id;
             let findings = [&first.finding, self.evidence.second_finding(id)?];
@@ -199,15 +199,39 @@ impl Results<'_> {
     /// Returns the evidence page's account of the confirmation and of the changes that preceded it.
     pub(super) fn confirmation_details(&self) -> Option<String> {
         let conclusion = self.conclusion();
-        let mut sentences = vec![conclusion.confirmation()?];
-        let seed = self.manifest.paper.confirmation_seed?;
-        sentences.push(format!("Its root seed is {seed}."));
+        let earlier = self.evidence.earlier_failures().map(earlier_failure);
+        let Some(summary) = conclusion.confirmation() else {
+            return earlier.reduce(|text, next| format!("{text} {next}"));
+        };
+
+        let mut sentences = vec![summary];
+        let seeds = self.evidence.confirmation.iter().flat_map(|it| &it.seeds);
+        match &seeds.map(u64::to_string).collect::<Vec<_>>()[..] {
+            [] => {}
+            [seed] => sentences.push(format!("Its root seed is {seed}.")),
+            seeds => sentences.push(format!("Its root seeds are {}.", text::list(seeds))),
+        }
         if self.size == Size::Paper {
             sentences.push(compare_claims(self));
         }
-        sentences.extend(conclusion.changes());
+        sentences.extend(earlier.chain(conclusion.changes()));
         Some(sentences.join(" "))
     }
+}
+
+/// Describes a failure in a confirmation that no longer gives the claim's verdict.
+pub(super) fn earlier_failure(failure: &EarlierFailure) -> String {
+    let seed = failure.seed.map(|seed| format!(" (root seed {seed})"));
+    let change = if failure.is_changed {
+        ", and was then changed"
+    } else {
+        ""
+    };
+    format!(
+        "{} failed in an earlier run on new seeds{}{change}.",
+        failure.claim,
+        seed.unwrap_or_default()
+    )
 }
 
 /// Returns the words that follow a statement's result; see [`StatementRow::qualifier`].
@@ -281,7 +305,7 @@ pub(super) fn phrases(
                 .iter()
                 .flat_map(|id| results.manifest.lineage(id)),
         );
-        claims.retain(|id| !results.manifest.is_withdrawn(id));
+        claims.retain(|id| !results.manifest.is_withdrawn(id) && !results.manifest.is_misread(id));
     }
 
     let mut phrases = Vec::new();

@@ -1,6 +1,6 @@
 //! The items of the section "How far to trust this" on a paper's page.
 
-use harness_core::claims::{Basis, Conclusion, JudgedStatement, Verdict};
+use harness_core::claims::{Basis, Conclusion, JudgedStatement, MainTests, Verdict};
 use harness_core::manifest::Statement;
 
 use super::paper::sources;
@@ -22,7 +22,8 @@ pub(super) fn trust(results: &Results<'_>, limits: &[String]) -> Vec<String> {
     let sources = paragraph(describe_sources(results).into_iter().chain(discrepancies));
 
     let changes = [
-        revisions(&conclusion),
+        revisions(results),
+        misreadings(&conclusion),
         loosenings(results, &conclusion),
         demotions(results, &conclusion),
     ];
@@ -72,8 +73,9 @@ fn describe_sources(results: &Results<'_>) -> Option<String> {
     Some(sentences)
 }
 
-fn revisions(conclusion: &Conclusion) -> Option<String> {
-    let subject = match (conclusion.main.revised.len(), conclusion.main.total()) {
+fn revisions(results: &Results<'_>) -> Option<String> {
+    let main = MainTests::new(results.manifest, &results.evidence).all();
+    let subject = match (main.revised, main.total) {
         (0, _) => return None,
         (_, 1) => "our main test after seeing how it".to_owned(),
         (n, total) if n == total => format!("each of our {n} main tests after seeing how it"),
@@ -82,6 +84,13 @@ fn revisions(conclusion: &Conclusion) -> Option<String> {
     Some(format!(
         "We changed {subject} came out, which can make a pass easier."
     ))
+}
+
+fn misreadings(conclusion: &Conclusion) -> Option<String> {
+    let ids = conclusion.misread.iter();
+    let links = list(ids.map(|id| format!("[{id}](claims/{id}.md)")));
+    (!links.is_empty())
+        .then(|| format!("We had misread the paper in {links}, and now test what it says instead."))
 }
 
 fn loosenings(results: &Results<'_>, conclusion: &Conclusion) -> Option<String> {

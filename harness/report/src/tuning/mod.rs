@@ -20,7 +20,7 @@ use std::ops::Range;
 use harness_core::final_value::{self, Directions};
 use harness_core::manifest::{ExperimentSpec, Manifest, Test};
 use harness_core::statistics::{median, sorted};
-use harness_core::tuning::{Tuner, pools};
+use harness_core::tuning::{CANDIDATES, CHOICES, Tuner, pools};
 use harness_core::{Axes, RunTable, Size, Value};
 use harness_formats::summaries::{Summary, TableRow, TableRows};
 
@@ -62,6 +62,40 @@ fn insert_table(report: &mut Report, name: String, rows: Vec<TableRow>) {
     let axes = axes.into_iter().map(str::to_owned).collect();
     if !rows.is_empty() {
         report.tables.insert(name, TableRows { axes, rows });
+    }
+}
+
+impl Report {
+    /// Adds an experiment's choices and candidates from an `earlier` report, which has run other cells of it.
+    pub fn add_tuning_of(&mut self, earlier: &Self, experiment: &str) {
+        fn is_same(a: &TableRow, b: &TableRow) -> bool {
+            a.axes == b.axes && a.metric == b.metric
+        }
+        let rows = |report: &Self, name: &str| {
+            let table = report.tables.get(name);
+            table.map_or_else(Vec::new, |table| table.rows.clone())
+        };
+
+        // The first choice that fits a pool is read, so the new ones come first.
+        let name = format!("{experiment}{CHOICES}");
+        let (new, old) = (rows(self, &name), rows(earlier, &name));
+        let mut all = new.clone();
+        let new = Choice::split(&new);
+        for Choice { rows, .. } in Choice::split(&old) {
+            let is_repeated = |it: &Choice<'_>| {
+                it.rows.len() == rows.len() && it.rows.iter().zip(rows).all(|(a, b)| is_same(a, b))
+            };
+            if !new.iter().any(is_repeated) {
+                all.extend_from_slice(rows);
+            }
+        }
+        insert_table(self, name, all);
+
+        let name = format!("{experiment}{CANDIDATES}");
+        let (mut all, mut old) = (rows(self, &name), rows(earlier, &name));
+        old.retain(|row| !all.iter().any(|new| is_same(new, row)));
+        all.extend(old);
+        insert_table(self, name, all);
     }
 }
 

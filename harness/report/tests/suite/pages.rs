@@ -168,7 +168,7 @@ fn lists_of_claims_include_a_failure_in_the_second_run() {
         let mut results = results(&made, size, &made.findings);
         Arc::make_mut(&mut results.evidence).confirmation = Some(Confirmation {
             verdicts: [("C1".into(), second)].into(),
-            findings: Vec::new(),
+            ..Confirmation::default()
         });
         let entry = IndexEntry {
             manifest: &made.manifest,

@@ -40,8 +40,8 @@ fn flips_are_counted_against_the_committed_verdict() {
     let mut seeds = vec![under("", 0.0); 38];
     seeds.extend([under(claim, 1e9), under(claim, 1e9)]);
     let mut stability = Stability {
-        cells: "digest".into(),
         seeds,
+        ..Stability::default()
     };
     let flips = stability
         .judge(&made.manifest, &PaperReport, SIZE)
@@ -84,8 +84,8 @@ fn pages_count_the_verdicts_and_tables_repeat_those_that_depart() {
     let mut seeds = vec![under("", 0.0); 18];
     seeds.extend([under("C1", 1e9), under("C1", 1e9)]);
     let stability = Stability {
-        cells: "digest".into(),
         seeds,
+        ..Stability::default()
     };
     let seeds = Arc::new(stability.judge(&made.manifest, &PaperReport, SIZE));
     let results = results(&made, SIZE, &made.findings);
@@ -122,8 +122,8 @@ fn a_claim_with_another_test_than_the_table_has_no_line() {
     let mut rows = under("", 0.0);
     rows.measurements.retain(|row| row.claim != *claim);
     let stability = Stability {
-        cells: "digest".into(),
         seeds: vec![rows; 20],
+        ..Stability::default()
     };
     let flips = stability
         .judge(&made.manifest, &PaperReport, SIZE)
@@ -153,6 +153,7 @@ fn the_table_round_trips_and_a_corrupt_one_is_refused() {
     };
     first.tables.insert("runs.candidates".into(), table);
     let stability = Stability {
+        digests: [((1, first.measurements[0].claim.clone()), "own".into())].into(),
         cells: "digest".into(),
         seeds: vec![first.clone(), first],
     };

@@ -464,7 +464,7 @@ fn a_new_failure_is_not_covered_by_the_text_for_a_success() {
     let mut results = results(&manifest, Size::Quick);
     Arc::make_mut(&mut results.evidence).confirmation = Some(Confirmation {
         verdicts: [("C3".into(), Verdict::Reproduced)].into(),
-        findings: Vec::new(),
+        ..Confirmation::default()
     });
     results.claims[2].finding.verdict = Verdict::NotReproduced;
 

@@ -67,6 +67,8 @@ impl Manifest {
             claim.tests.retain(is_named);
             claim.controls.clear();
             claim.lead = None;
+            // The result of a held-out problem stays counted.
+            claim.misread_tests.clear();
         }
         manifest.claims.retain(|claim| !claim.tests.is_empty());
         manifest

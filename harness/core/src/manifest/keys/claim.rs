@@ -1,6 +1,6 @@
 //! The keys of claims.
 
-use super::paper::REVISION;
+use super::paper::{MISREAD, REVISION};
 use super::common::{AT, BASIS, ESTIMAND, RATIO_FROM, SCALE, SHARE, STEP, TUNED_AXIS, WHERE};
 use super::form::Kind::{
     Either, Integer, Line, List, Map, Name, Number, OneOrMore, Table, Text, Value, Words,
@@ -78,6 +78,8 @@ pub static CLAIM: Form = Form {
             "\"The network did not train.\""),
         optional("detached", Text, "Why it decides no statement: it tests our own question or our variant of the method, \
              or a precondition of its test failed, such as that the network trains.", "\"The authors clip gradients.\""),
+        optional("misread", Table(&MISREAD), "Why it is not what the paper says. Its successor takes its place in the statements.",
+            "{ source = \"Theorem 2\", because = \"…\", successor = \"C9\" }"),
         optional("expects-failed-runs", Text, "Why it reads diverged or chance-level runs. This replaces the warning.",
             "\"It tests stability.\""),
         optional("figure", Line, "Its figure: an id in its experiment, or \
@@ -178,6 +180,8 @@ pub(in crate::manifest) static TEST: Form = Form {
              several denominators \"best\", the smallest (the largest where the metric says so).",
             "\"best\"").with(&["slope", "ratio", "difference"]),
         optional("uncontrolled", Text, "Why no control makes it fail.", "\"A floor.\""),
+        optional("misread", Table(&MISREAD), "Why it is not what the paper says. It is still measured, but leaves the \
+             claim's verdict.", "{ source = \"Theorem 2\", because = \"…\", successor = \"C9\" }"),
         optional("measured", Line, "A phrase for tables of claims, in which `{}` is the \
              [estimate](#numbers-in-sentences). The criterion uses the same format.",
             "\"{:worse|better} than plain SGD\"")

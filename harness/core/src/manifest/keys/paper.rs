@@ -40,6 +40,20 @@ pub(in crate::manifest) static REVISION: Form = Form {
             "\"1.49, not reproduced\""),
         optional("failed", Flag, "Marks a change to a deciding test that had failed, also in a pilot. A Yes then has a \
              reservation. Do not set it if the run was inconclusive, or invalid through a bug.", "true").or("false"),
+        optional("test", Line, "The only test that was changed. If that test is `misread`, `failed` gives no reservation.",
+            "\"slope of loss\""),
+    ],
+};
+
+/// `misread` of a claim or a test.
+pub(in crate::manifest) static MISREAD: Form = Form {
+    title: "`misread`",
+    description: "Marks a claim or a test that asks something that the paper does not say, whether it passed or failed. \
+             It stays on the evidence page and its held-out results stay counted, but it gives no reservation.",
+    keys: &[
+        required("source", Line, "The passage that shows the mistake.", "\"Theorem 2\""),
+        required("because", Text, "What that passage says instead.", "\"The rate is only an upper bound.\""),
+        required("successor", Line, "The claim that tests the correct reading. Commit it before it runs.", "\"C9\""),
     ],
 };
 

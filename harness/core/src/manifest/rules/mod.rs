@@ -10,6 +10,7 @@ mod experiment;
 mod figure;
 pub(super) mod grids;
 mod metric;
+mod misread;
 mod on_request;
 mod recorded;
 mod refutable;

@@ -49,6 +49,7 @@ pub(super) fn check(draft: &Draft<'_>) {
 
     check_confirmation_seed(draft);
     check_successors(draft);
+    super::misread::check(draft);
     if !statements.is_empty() {
         check_failed_claims(draft);
     }
@@ -61,7 +62,10 @@ fn check_successors(draft: &Draft<'_>) {
         let Some(successor) = &claim.claim.superseded_by else {
             continue;
         };
-        let location = claim.node.child("superseded-by");
+        // The successor of a misread claim has its own rules.
+        let Some(location) = claim.node.get("superseded-by") else {
+            continue;
+        };
         claims(draft, std::slice::from_ref(successor), location);
 
         if let Some(newest) = draft.lineage(id).last()
@@ -87,7 +91,9 @@ fn check_failed_claims(draft: &Draft<'_>) {
 
     for claim in &draft.claims {
         let id = &claim.claim.id;
-        let has_reason = claim.claim.withdrawn.is_some() || claim.claim.detached.is_some();
+        let has_reason = claim.claim.withdrawn.is_some()
+            || claim.claim.detached.is_some()
+            || claim.claim.misread.is_some();
         let decides = draft.lineage(id).iter().any(|id| deciding.contains(id));
         if claim.claim.reclassified.is_some() && !has_reason && !decides {
             let location = claim.node.child("reclassified");

@@ -198,16 +198,17 @@ tables = [{ published = "figure-2", at = [1, 10] }]
 figures = [{ published = "figure-2", x-range = [1, 5], points = "a", where = { step = { above = 0, at-most = 1 } } }]
 
 [[claim]]
-revised = { change = "Looser.", earlier-criterion = "1", earlier-result = "2", failed = true }
+revised = { change = "Looser.", earlier-criterion = "1", earlier-result = "2", failed = true, test = "slope" }
 reclassified = "It claims less."
 expects-failed-runs = "It tests stability."
 superseded-by = "C2"
 withdrawn = "It diverged."
 detached = "It is our variant."
+misread = { source = "Theorem 2", because = "It is a bound.", successor = "C2" }
 where = { step = 1 }
 each = ["size"]
 estimand = "median"
-all = [{ measured = "a loss of {}" }, { matches = "figure-2", x-range = [1, 5], within = "5 %" }]
+all = [{ measured = "a loss of {}", misread = { source = "Theorem 2" } }, { matches = "figure-2", x-range = [1, 5], within = "5 %" }]
 "#;
 const TOY: &str = include_str!("../fixtures/toy.toml");
 

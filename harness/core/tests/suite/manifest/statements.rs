@@ -403,7 +403,7 @@ fn conclude_twice(manifest: &Manifest, first: [Verdict; 4], second: [Verdict; 4]
     let evidence = Evidence {
         confirmation: Some(Confirmation {
             verdicts: verdicts.into(),
-            findings: Vec::new(),
+            ..Confirmation::default()
         }),
         ..Evidence::default()
     };

@@ -56,10 +56,10 @@ check *PAPERS:
     @{{from}} {{launch}} check "$@"
     @{{launch}} report --check "$@"
 
-# Regenerate whatever `just check` names
+# Update reports, other seeds and confirmations
 refresh *PAPERS:
-    @# A changed verdict gives exit code 1, and is no reason to stop.
-    {{launch}} run --quiet "$@" || [ $? = 1 ]
+    @# A problem in the results gives exit code 1, and `check` names it again.
+    {{launch}} update "$@" || [ $? = 1 ]
     {{launch}} check --fix "$@"
     {{launch}} --all-papers report "$@"
 

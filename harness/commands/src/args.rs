@@ -236,12 +236,12 @@ pub(crate) enum Command {
         cargo reproduce verify\n  \
         cargo reproduce verify sgd-max-margin --size full --minutes 2 --pick 1a2b3c")]
     Verify(VerifyArguments),
-    /// Update a committed full-size report after a change, running only the cells that it affects
+    /// Update a paper's reports, other seeds and confirmation, running only what has changed
     #[command(after_help = "Examples:\n  \
         cargo reproduce update sgd-max-margin --plan\n  \
         cargo reproduce update sgd-max-margin --rerun rates\n\n\
-        Changes to paper.toml are found by comparing it with the one committed with the report.\n\
-        Changes to the code are not: `check` names the experiments to pass to --rerun.")]
+        Changes to paper.toml are found, and so are changes to Rust code that alter a smoke cell.\n\
+        After other changes to the code, pass the affected experiments to --rerun.")]
     Update(UpdateArguments),
     /// Test every claim again with other random seeds
     #[command(
@@ -481,14 +481,14 @@ fn positive(text: &str) -> Result<f64, String> {
 
 #[derive(Debug, Args)]
 pub(crate) struct UpdateArguments {
-    /// The paper
-    pub(crate) paper: String,
+    /// Papers to update [default: all]
+    pub(crate) papers: Vec<String>,
 
     /// Comma-separated experiments to run again entirely
     #[arg(long, value_name = "EXPERIMENTS", value_delimiter = ',')]
     pub(crate) rerun: Vec<String>,
 
-    /// Print the number of cells and a time estimate without running anything
+    /// Print the runs and their time estimates without starting them
     #[arg(long)]
     pub(crate) plan: bool,
 
@@ -510,7 +510,7 @@ pub(crate) struct StabilityArguments {
     #[arg(long, default_value = "quick")]
     pub(crate) size: Size,
 
-    /// Repeat only the claims that decide the statements, once and at full size, with the paper's `confirmation-seed`
+    /// Repeat only the unconfirmed claims that decide the statements, once and at full size, with the paper's `confirmation-seed`
     #[arg(long, conflicts_with_all = ["seeds", "size"])]
     pub(crate) confirm: bool,
 

@@ -197,7 +197,7 @@ fn dispatch(session: &Session, command: Command) -> Result<Status> {
             commands::explain::explain(session, what.as_deref(), size, cells)
         }
         Command::Data { command } => commands::data::data(session, &command),
-        Command::Update(update) => commands::update::update(session, update),
+        Command::Update(update) => commands::update::update(session, &update),
         Command::Stability(stability) => commands::stability::stability(session, stability),
         Command::Submit(submit) => commands::cluster::submit(session, submit),
         Command::Work(work) => commands::cluster::work(session, &work),

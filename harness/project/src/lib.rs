@@ -64,7 +64,7 @@ pub use maintenance::check::Checked;
 pub use maintenance::clean::Cleanup;
 pub use maintenance::held_out::{HeldOutOutcome, HeldOutPlan};
 pub use maintenance::stability::{FragileClaim, StabilityRequest};
-pub use maintenance::update::{UpdateRequest, Updated};
+pub use maintenance::update::{PlannedRun, UpdatePlan, UpdateRequest, Updated, total_time};
 pub use polars;
 pub use polars::prelude::DataFrame;
 pub use publish::changes::Changes;

@@ -2,6 +2,7 @@
 
 mod cleaning;
 mod held_out;
+mod history;
 mod native;
 mod quadratic;
 mod scaffold;

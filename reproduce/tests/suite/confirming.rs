@@ -110,18 +110,16 @@ fn a_confirmation_replaces_the_counts_of_revisions_until_a_criterion_changes() {
     };
     let outdated = "confirmation/halving.csv is out of date";
     assert!(!problems(MANIFEST.replace("one value", "a range")).contains(outdated));
-    for (from, to) in [
-        ("[0, 1]", "[0, 2]"),
-        ("claims = \"C2\"", "claims = \"C1\""),
-        ("1001", "1002"),
-    ] {
-        assert!(
-            problems(MANIFEST.replace(from, to)).contains(outdated),
-            "{to}"
-        );
-        folder.succeed(&["report"]);
-        assert!(!report(&folder, "paper", "README.md").contains(confirmed));
-    }
+    assert!(!problems(MANIFEST.replace("claims = \"C2\"", "claims = \"C1\"")).contains(outdated));
+    assert!(problems(MANIFEST.replace("[0, 1]", "[0, 2]")).contains(outdated));
+    folder.succeed(&["report"]);
+    let uncovered = "That run did not cover the table’s second result.";
+    assert!(report(&folder, "paper", "README.md").contains(uncovered));
+
+    // `update` needs no commit, and confirms the changed claim on the next seed.
+    folder.succeed(&["update"]);
+    assert!(!report(&folder, "paper", "README.md").contains(uncovered));
+    assert!(report(&folder, "paper", "evidence.md").contains("seeds are 1001 and 1002"));
 }
 
 #[test]
@@ -225,6 +223,7 @@ fn a_criterion_that_was_fitted_to_the_first_seed_becomes_inconclusive() {
     folder.succeed(&["run", "--size", "full"]);
     folder.succeed(&["stability", "--confirm"]);
     assert!(report(&folder, "paper", "README.md").contains("Does it hold? Yes"));
+    assert!(report(&folder, "paper", "evidence.md").contains("C2 failed in an earlier run"));
 }
 
 #[test]

@@ -15,17 +15,7 @@ use crate::session::Session;
 /// Prints the time estimate, and the cell counts per experiment or, for several papers, per paper.
 pub fn print_plan(session: &Session, plan: &RunPlan) -> Result<Status> {
     if session.json {
-        let cells: Vec<_> = plan
-            .cells
-            .iter()
-            .map(|(cell, is_stored)| {
-                json!({
-                    "cell": cell.to_string(),
-                    "identity": cell.id().to_string(),
-                    "stored": is_stored,
-                })
-            })
-            .collect();
+        let cells: Vec<_> = cells_json(plan).collect();
         output::json(&json!({ "schema": 1, "cells": cells }))?;
         return Ok(Status::Success);
     }
@@ -45,6 +35,17 @@ pub fn print_plan(session: &Session, plan: &RunPlan) -> Result<Status> {
         output::line(&output::wrapped(&timing.describe()))?;
     }
     Ok(Status::Success)
+}
+
+/// Describes each cell of a plan.
+pub(super) fn cells_json(plan: &RunPlan) -> impl Iterator<Item = serde_json::Value> {
+    plan.cells.iter().map(|(cell, is_stored)| {
+        json!({
+            "cell": cell.to_string(),
+            "identity": cell.id().to_string(),
+            "stored": is_stored,
+        })
+    })
 }
 
 /// Returns the header and the rows of the table of cell counts.

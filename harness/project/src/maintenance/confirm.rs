@@ -1,21 +1,18 @@
-//! Runs the claims that decide a paper's statements again, at full size and under its `confirmation-seed`.
+//! Runs the claims that decide a paper's statements again, at full size and under a new root seed.
 
 use std::collections::BTreeSet;
 
 use anyhow::{Result, bail};
 use harness_core::Size;
-use harness_core::claims::Verdict;
-use harness_core::manifest::Manifest;
-use harness_report::{Report, Stability, write_atomically};
 use harness_scheduler::Work;
 
 use super::stability::execution::run_cells;
 use super::stability::{FragileClaim, StabilityRequest, missing_result};
 use crate::error::usage_error;
 use crate::publish::render::render_again;
-use crate::records::committed::verdict_data;
-use crate::records::digest::cells;
-use crate::records::evidence::confirmation::{self, FOLDER, table_digest, table_path};
+use crate::records::committed::{measured_manifest, measurements, verdict_data};
+use crate::records::digest::{cells, only_claims};
+use crate::records::evidence::confirmation::{FOLDER, Table};
 use crate::staleness::warnings::require_current;
 use crate::workspace::writable::unwritable;
 use crate::workspace::{LoadedPaper, Project};
@@ -24,7 +21,8 @@ const SIZE: Size = Size::Paper;
 
 impl Project {
     /// Confirms the frozen statements of some papers, or of all that have a `confirmation-seed`, and renders their
-    /// pages again. Returns the claims whose verdicts differ from the full-size report's.
+    /// pages again. Only the claims run that have no confirmation in their present form. Returns the claims whose
+    /// verdicts differ from the full-size report's.
     ///
     /// The request's size and number of seeds are not used.
     pub fn confirm(&self, request: &StabilityRequest) -> Result<Vec<FragileClaim>> {
@@ -39,12 +37,13 @@ impl Project {
             match paper.manifest.paper.confirmation_seed {
                 Some(seed) => {
                     require_current(self, slug, SIZE)?;
-                    differing.extend(confirm(self, &paper, seed, request.jobs)?);
+                    let table = read(self, &paper)?.unwrap_or_default();
+                    confirm(self, &paper, table, seed, request.jobs)?;
                 }
                 None if request.papers.is_empty() => continue,
                 None => return without_seed(&self.manifest_name(slug)),
             }
-            self.forget(slug);
+            differing.extend(differing_claims(self, &self.load_one(slug)?)?);
             render_again(self, &[slug.to_owned()])?;
             has_confirmed = true;
         }
@@ -63,25 +62,86 @@ fn without_seed<T>(place: &str) -> Result<T> {
     ))
 }
 
-/// Writes a paper's confirmation, and returns the claims whose verdicts differ from the full-size report's.
+/// Reads a paper's table, in the present format if it belongs to the full-size report.
+fn read(project: &Project, paper: &LoadedPaper) -> Result<Option<Table>> {
+    let slug = paper.slug();
+    let mut table = Table::read(project, slug)?;
+    if let Some(table) = table.as_mut().filter(|table| table.is_legacy()) {
+        let earlier = measured_manifest(project, slug);
+        let manifests = Vec::from_iter(earlier.iter().chain([&*paper.manifest]));
+        table.upgrade(&manifests, &measurements(project, SIZE, slug)?);
+    }
+    Ok(table)
+}
+
+/// Converts the table of an earlier release, while the report to which it belongs is still there.
+pub(super) fn upgrade(project: &Project, paper: &LoadedPaper) -> Result<()> {
+    let slug = paper.slug();
+    if Table::read(project, slug)?.is_some_and(|table| table.is_legacy())
+        && let Some(table) = read(project, paper)?.filter(|table| !table.is_legacy())
+    {
+        table.write(project, slug)?;
+        project.renew_evidence(slug);
+    }
+    Ok(())
+}
+
+/// Returns the claims that [`renew`] would run, if the full-size numbers of the `remeasured` ones change.
+pub(super) fn due(
+    project: &Project,
+    paper: &LoadedPaper,
+    remeasured: &BTreeSet<String>,
+) -> Result<BTreeSet<String>> {
+    let manifest = &paper.manifest;
+    let (Some(table), Some(_)) = (read(project, paper)?, manifest.paper.confirmation_seed) else {
+        return Ok(BTreeSet::new());
+    };
+    let first = measurements(project, SIZE, paper.slug())?;
+    let deciding = manifest.deciding_claims();
+    let remeasured = remeasured
+        .iter()
+        .filter(|id| deciding.contains(id.as_str()));
+    let due = table.due(manifest, &first).into_keys();
+    Ok(due.chain(remeasured.cloned()).collect())
+}
+
+/// Adds the new and changed claims to a paper's confirmation, if it has one.
+pub(super) fn renew(project: &Project, paper: &LoadedPaper, jobs: Option<u32>) -> Result<()> {
+    let declared = paper.manifest.paper.confirmation_seed;
+    let Some((table, seed)) = read(project, paper)?.zip(declared) else {
+        return Ok(());
+    };
+    // Nobody has said that the declared seed is a new one.
+    let seed = seed + u64::from(table.has_unknown_seed());
+    confirm(project, paper, table, seed, jobs)
+}
+
+/// Runs the claims that a table lacks, under the first unused root seed from `first_seed` on, and writes the table.
 fn confirm(
     project: &Project,
     paper: &LoadedPaper,
-    root_seed: u64,
+    mut table: Table,
+    first_seed: u64,
     jobs: Option<u32>,
-) -> Result<Vec<FragileClaim>> {
+) -> Result<()> {
     let slug = paper.slug();
-    let (manifest, committed) = deciding(project, paper)?;
-    if committed.measurements.is_empty() {
+    let first = measurements(project, SIZE, slug)?;
+    if first.is_empty() {
         let program = project.call();
         return usage_error(format!(
             "{slug} has no full-size results to confirm; run `{program} run {slug} --size full` first"
         ));
     }
+    let due = table.due(&paper.manifest, &first);
+    if due.is_empty() {
+        return Ok(());
+    }
     if let Some(reason) = unwritable(&project.root.join(FOLDER)) {
         bail!("cannot write into {FOLDER}: {reason}");
     }
 
+    let manifest = only_claims(&paper.manifest, |id| due.contains_key(id));
+    let root_seed = table.unused_seed(first_seed);
     let work = Work {
         paper: &paper.paper,
         manifest: &manifest,
@@ -92,67 +152,33 @@ fn confirm(
     if let Some(problem) = runs.runs().iter().find_map(missing_result) {
         bail!("{slug} is not confirmed, because {problem}");
     }
-    let mut measured = project.measure_claims(&paper.paper, &manifest, SIZE, &runs);
-    let first_findings = project.findings(&manifest, SIZE, &committed);
-    let second_findings = project.findings(&manifest, SIZE, &measured);
-    let failed = second_findings
-        .iter()
-        .filter(|it| it.verdict == Verdict::NotReproduced);
-    measured
-        .measurements
-        .extend(failed.map(|it| confirmation::failure(&it.claim)));
 
-    let table = Stability {
-        cells: table_digest(&paper.manifest, &manifest, &committed.measurements),
-        seeds: vec![measured],
-    };
-    write_atomically(&table_path(&project.root, slug), &table.to_csv())?;
+    let measured = project.measure_claims(&paper.paper, &manifest, SIZE, &runs);
+    let findings = project.findings(&manifest, SIZE, &measured);
+    table.push(root_seed, &due, measured, &findings);
+    table.write(project, slug)?;
+    project.renew_evidence(slug);
+    Ok(())
+}
 
-    let fragile = first_findings
-        .into_iter()
-        .zip(second_findings)
-        .filter(|(first, second)| first.verdict != second.verdict)
-        .map(|(first, second)| FragileClaim {
-            paper: slug,
+/// Returns the deciding claims whose verdicts in the confirmation differ from the full-size report's.
+pub(super) fn differing_claims(
+    project: &Project,
+    paper: &LoadedPaper,
+) -> Result<Vec<FragileClaim>> {
+    let manifest = &paper.manifest;
+    let deciding = manifest.deciding_claims();
+    let findings = project.findings(manifest, SIZE, &verdict_data(project, manifest, SIZE)?);
+    let differing = findings.into_iter().filter_map(|first| {
+        let second = paper.evidence.second_verdict(&first.claim)?;
+        let differs = second != first.verdict && deciding.contains(&*first.claim);
+        differs.then(|| FragileClaim {
+            paper: paper.slug(),
             claim: first.claim,
             verdict: first.verdict,
             flipped: "1 of 1".to_owned(),
-            verdicts: second.verdict.name().to_owned(),
-        });
-    Ok(fragile.collect())
-}
-
-/// Returns the manifest of the deciding claims, without controls, and what their committed full-size verdicts depend on.
-fn deciding(project: &Project, paper: &LoadedPaper) -> Result<(Manifest, Report)> {
-    let mut committed = verdict_data(project, &paper.manifest, SIZE)?;
-    let (manifest, rows) = confirmation::deciding(&paper.manifest, &committed.measurements);
-    committed.measurements = rows;
-    Ok((manifest, committed))
-}
-
-/// Says whether a paper will need a new confirmation once these experiments have run again; `None` if it will not.
-pub(super) fn forecast(
-    project: &Project,
-    paper: &LoadedPaper,
-    rerun: &BTreeSet<String>,
-) -> Result<Option<String>> {
-    let slug = paper.slug();
-    if rerun.is_empty() || !table_path(&project.root, slug).exists() {
-        return Ok(None);
-    }
-
-    let (manifest, _) = deciding(project, paper)?;
-    let mut deciding_tests = manifest.claims.iter().flat_map(|claim| &claim.tests);
-    let condition = if confirmation::problem(project, paper)?.is_some() {
-        ""
-    } else if deciding_tests.any(|test| rerun.contains(&test.experiment)) {
-        " if the numbers behind its statements change"
-    } else {
-        return Ok(None);
-    };
-    Ok(Some(format!(
-        "{slug} will then need a new confirmation{condition}: commit a new `confirmation-seed`, and run \
-         `{} stability {slug} --confirm`",
-        project.call()
-    )))
+            verdicts: second.name().to_owned(),
+        })
+    });
+    Ok(differing.collect())
 }

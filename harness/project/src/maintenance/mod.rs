@@ -5,7 +5,6 @@ pub(crate) mod check;
 pub(crate) mod clean;
 mod confirm;
 pub(crate) mod held_out;
-mod refresh;
 mod requirements;
 pub(crate) mod stability;
 pub(crate) mod update;

@@ -1,26 +1,24 @@
 //! Evaluates every claim again under other root seeds.
 
 pub(super) mod execution;
+pub(super) mod renewal;
 
-use std::time::Duration;
+use std::collections::BTreeSet;
 
 use anyhow::{Result, bail};
 use harness_core::claims::Verdict;
 use harness_core::manifest::Manifest;
 use harness_core::{Outcome, Run, RunTable, Size};
 use harness_report::{Report, Stability, Tally};
-use harness_scheduler::{Engine, Estimate, Execution, Work};
+use harness_scheduler::{Engine, Execution, Work};
 
 use crate::error::usage_error;
-use crate::execution::estimates::estimate;
 use crate::execution::{execute, missing_data, threads};
 use crate::publish::render::render_again;
 use crate::publish::stability::pages;
 use crate::records::committed::{committed_folder, judged_seeds, measurements, stability_table};
-use crate::records::digest::{cells, digest, first_seed, is_current, without_controls};
-use crate::records::evidence::stability::{
-    TableState, folder, stability_entry, table_state, write_table,
-};
+use crate::records::digest::{cells, claim_digests, first_seed, only_claims, without_controls};
+use crate::records::evidence::stability::{folder, stability_entry, write_table};
 use crate::records::privacy::redaction::redact;
 use crate::run::planning::recheck;
 use crate::staleness::smoke::has_result;
@@ -101,80 +99,101 @@ struct SeedRuns {
     loaded: LoadedPaper,
     /// Its manifest without controls, which do not affect verdicts.
     manifest: Manifest,
+    /// The claims whose measurements are kept from the table's earlier seeds, instead of running.
+    kept: BTreeSet<String>,
     table: Stability,
+}
+
+impl SeedRuns {
+    /// Prepares a table that belongs to a paper's committed report, and in which every claim runs.
+    fn new(project: &Project, loaded: LoadedPaper, size: Size) -> Result<Self> {
+        let slug = loaded.slug();
+        let committed = measurements(project, size, slug)?;
+        if committed.is_empty() && COMMITTED.contains(&size) {
+            let word = size.word();
+            return usage_error(format!(
+                "{slug} has no report of size {word} to compare with; run `{} run {slug} --size {word}` first",
+                project.call()
+            ));
+        }
+
+        let table = Stability {
+            digests: claim_digests(&loaded.manifest, size, &committed),
+            ..Stability::default()
+        };
+        Ok(Self {
+            manifest: without_controls(&loaded.manifest),
+            loaded,
+            kept: BTreeSet::new(),
+            table,
+        })
+    }
+
+    /// Stores the results of the seed with this index, together with those that are kept.
+    fn store(&mut self, seed: usize, mut report: Report) {
+        let Some(earlier) = self.table.seeds.get_mut(seed) else {
+            return self.table.seeds.push(report);
+        };
+
+        let new = std::mem::take(&mut report.measurements);
+        let mut experiments = BTreeSet::new();
+        for claim in &self.manifest.claims {
+            let rows = if self.kept.contains(&claim.id) {
+                experiments.extend(claim.tests.iter().map(|test| &test.experiment));
+                &earlier.measurements
+            } else {
+                &new
+            };
+            let own = rows.iter().filter(|row| row.claim == claim.id);
+            report.measurements.extend(own.cloned());
+        }
+        for experiment in experiments {
+            report.add_tuning_of(earlier, experiment);
+        }
+        *earlier = report;
+    }
 }
 
 /// Measures and writes the tables of a request, and returns the fragile claims.
 fn stability(project: &Project, request: &StabilityRequest) -> Result<Vec<FragileClaim>> {
-    let size = request.size;
-    let papers = project.load(&request.papers)?;
-    let mut engine = project.engine(project.root.join(STORE), project.datasets())?;
-    let mut papers = papers
-        .into_iter()
-        .map(|paper| start_table(project, paper, size))
-        .collect::<Result<Vec<_>>>()?;
-    let out_folder = folder(project, size);
-    if let Some(reason) = unwritable(&out_folder) {
-        bail!("cannot write into {}: {reason}", out_folder.display());
-    }
-
-    for seed in 0..u64::from(request.seeds) {
-        let mut execution = run_seed(project, &mut engine, &papers, request, seed)?;
-        for SeedRuns {
-            loaded,
-            manifest,
-            table,
-        } in &mut papers
-        {
-            let runs = execution.tables.remove(loaded.slug()).unwrap_or_default();
-            require_complete(project, loaded.slug(), size, &runs)?;
-
-            let mut report = project.measure_claims(&loaded.paper, manifest, size, &runs);
-            redact(
-                project,
-                &loaded.manifest,
-                &folder(project, size),
-                &mut report,
-            );
-            table.seeds.push(report);
-        }
-    }
-
-    for paper in &papers {
-        write_table(project, &paper.loaded, size, &paper.table)?;
-    }
+    let papers = project.load(&request.papers)?.into_iter();
+    let papers = papers.map(|paper| SeedRuns::new(project, paper, request.size));
+    let mut papers = papers.collect::<Result<Vec<_>>>()?;
+    measure(project, &mut papers, request)?;
     let check_only = false;
     pages(project, check_only)?;
 
     let mut fragile = Vec::new();
     for paper in &papers {
-        fragile.extend(fragile_claims(project, &paper.loaded, size)?);
+        fragile.extend(fragile_claims(project, &paper.loaded, request.size)?);
     }
     Ok(fragile)
 }
 
-/// Creates an empty table that belongs to a paper's committed report.
-fn start_table(project: &Project, loaded: LoadedPaper, size: Size) -> Result<SeedRuns> {
-    let slug = loaded.slug();
-    let committed = measurements(project, size, slug)?;
-    if committed.is_empty() && COMMITTED.contains(&size) {
-        let word = size.word();
-        return usage_error(format!(
-            "{slug} has no report of size {word} to compare with; run `{} run {slug} --size {word}` first",
-            project.call()
-        ));
+/// Runs the papers' claims under each seed, and writes their tables.
+fn measure(project: &Project, papers: &mut [SeedRuns], request: &StabilityRequest) -> Result<()> {
+    let size = request.size;
+    let mut engine = project.engine(project.root.join(STORE), project.datasets())?;
+    let out_folder = folder(project, size);
+    if let Some(reason) = unwritable(&out_folder) {
+        bail!("cannot write into {}: {reason}", out_folder.display());
     }
 
-    let manifest = without_controls(&loaded.manifest);
-    let table = Stability {
-        cells: digest(&manifest, size, &committed),
-        seeds: Vec::new(),
-    };
-    Ok(SeedRuns {
-        loaded,
-        manifest,
-        table,
-    })
+    for seed in 0..request.seeds {
+        let mut execution = run_seed(project, &mut engine, papers, request, seed.into())?;
+        for paper in papers.iter_mut() {
+            let loaded = &paper.loaded;
+            let runs = execution.tables.remove(loaded.slug()).unwrap_or_default();
+            require_complete(project, loaded.slug(), size, &runs)?;
+
+            let mut report = project.measure_claims(&loaded.paper, &paper.manifest, size, &runs);
+            redact(project, &loaded.manifest, &out_folder, &mut report);
+            paper.store(seed as usize, report);
+        }
+    }
+
+    let mut papers = papers.iter();
+    papers.try_for_each(|paper| write_table(project, &paper.loaded, size, &paper.table))
 }
 
 /// Runs the cells that the papers' claims read, under the root seed with this index.
@@ -190,7 +209,10 @@ fn run_seed(
         .map(|paper| Work {
             paper: &paper.loaded.paper,
             manifest: &paper.manifest,
-            cells: cells(&paper.manifest, request.size),
+            cells: cells(
+                &only_claims(&paper.manifest, |id| !paper.kept.contains(id)),
+                request.size,
+            ),
             root_seed: root_seed(first_seed(&paper.manifest) + seed),
         })
         .collect();
@@ -259,75 +281,6 @@ pub(super) fn missing_result(run: &Run) -> Option<String> {
         Outcome::Skipped { reason } => Some(format!("{} was skipped: {reason}", run.cell)),
         _ => None,
     }
-}
-
-/// The runs that measure a stability table again.
-pub(super) struct RefreshCost {
-    pub(super) seeds: usize,
-    pub(super) estimate: Estimate,
-    pub(super) missing_data: Option<missing_data::MissingData>,
-}
-
-/// Returns the runs that [`refresh`] needs; `None` if it runs nothing. `will_change` says that
-/// the report is about to be replaced.
-pub(super) fn refresh_cost(
-    project: &Project,
-    paper: &LoadedPaper,
-    size: Size,
-    will_change: bool,
-) -> Result<Option<RefreshCost>> {
-    if !will_change && !matches!(table_state(project, paper, size)?, TableState::OutOfDate(_)) {
-        return Ok(None);
-    }
-    let Some(table) = Stability::read(&stability_table(project, size, paper.slug()))? else {
-        return Ok(None);
-    };
-
-    // Each seed takes about as long as the paper's own, whose times the main cache may have.
-    let stripped = without_controls(&paper.manifest);
-    let engine = project.engine(project.store(), project.datasets())?;
-    let mut plan = engine.plan([Work {
-        manifest: &stripped,
-        ..paper.work(cells(&stripped, size))
-    }])?;
-    estimate(project, size, &mut plan)?;
-
-    let seeds = table.seeds.len();
-    let one_seed: Duration = plan.jobs().iter().filter_map(|job| job.estimate).sum();
-    let mut estimate = plan.estimate(1);
-    estimate.cpu = one_seed * seeds as u32;
-    estimate.wall = estimate.cpu / threads(None) as u32;
-    // No cell of another seed is cached.
-    let missing_data = missing_data::find(project, &engine, &plan, &Vec::from_iter(plan.jobs()));
-    Ok(Some(RefreshCost {
-        seeds,
-        estimate,
-        missing_data,
-    }))
-}
-
-/// Measures an outdated table again, or converts the digest of a current one to the newest format.
-pub(super) fn refresh(project: &Project, paper: &LoadedPaper, size: Size) -> Result<()> {
-    let slug = paper.slug();
-    let Some(mut table) = Stability::read(&stability_table(project, size, slug))? else {
-        return Ok(());
-    };
-
-    if let TableState::OutOfDate(_) = table_state(project, paper, size)? {
-        project.notice(&format!("{slug}: testing the claims with other seeds"));
-        let mut request = StabilityRequest::new(table.seeds.len().try_into()?, size);
-        request.papers.push(slug.to_owned());
-        stability(project, &request)?;
-        return Ok(());
-    }
-
-    let committed = measurements(project, size, slug)?;
-    let newest = digest(&without_controls(&paper.manifest), size, &committed);
-    if table.cells != newest && is_current(&table.cells, &paper.manifest, size, &committed) {
-        table.cells = newest;
-        write_table(project, paper, size, &table)?;
-    }
-    Ok(())
 }
 
 /// Returns the root seed with this index: the first eight bytes of BLAKE3 of `stability` and the index.

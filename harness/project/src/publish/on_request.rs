@@ -45,7 +45,6 @@ pub(crate) fn take_out(project: &Project, paper: &LoadedPaper, size: Size) -> Re
         size,
         &whole.requested(&names),
         &report.measurements,
-        &kept,
     )?;
     report.measurements = kept;
     for spec in names.iter().filter_map(|name| whole.experiment(name)) {

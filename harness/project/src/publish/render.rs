@@ -16,6 +16,7 @@ use crate::publish::{on_request, stability};
 use crate::records::committed::{
     committed_folder, committed_origin, committed_results, other_seeds, write_or_check,
 };
+use crate::records::evidence::retired;
 use crate::records::untracked::{has_untracked_pages, is_page};
 use crate::workspace::layout::COMMITTED;
 use crate::workspace::{LoadedPaper, Project};
@@ -102,6 +103,7 @@ pub(crate) fn render_report(
     let folder = &committed_folder(project, size, paper.slug());
     let (report, mut files) = rendered_report(project, paper, size)?;
     if !check {
+        retired::record(project, paper.slug(), &paper.evidence)?;
         let synced = digests::write(&report, &files, folder)?;
         let names = synced.written.into_iter().chain(synced.removed);
         return Ok(names.map(|name| folder.join(name)).collect());

@@ -12,7 +12,8 @@ use harness_core::{Cell, Size, grid};
 use harness_report::{Context, JudgedSeeds, Origin, Report, Results, Stability, write_atomically};
 use harness_scheduler::Work;
 
-use crate::records::digest::is_current;
+use crate::records::digest::outdated_claims;
+use crate::records::manifest_copy;
 use crate::records::untracked::has_untracked_pages;
 use crate::workspace::layout::COMMITTED;
 use crate::workspace::{LoadedPaper, Project};
@@ -50,10 +51,16 @@ pub(crate) fn context_of(
         _ => Report::default(),
     };
 
-    // A table of other seeds is shown only beside the cells and numbers for which it was measured.
+    // A claim's other seeds are shown only beside the cells and numbers for which they were measured.
     let current = |size, rows: &[Measurement]| -> Result<_> {
-        let seeds = judged_seeds(project, manifest, size)?;
-        Ok(seeds.filter(|seeds| is_current(&seeds.cells, manifest, size, rows)))
+        let Some(seeds) = judged_seeds(project, manifest, size)? else {
+            return Ok(None);
+        };
+        let outdated = outdated_claims((&seeds.cells, &seeds.digests), manifest, size, rows);
+        if outdated.is_empty() {
+            return Ok(Some(seeds));
+        }
+        Ok(seeds.without(&outdated).map(Arc::new))
     };
     let other_seeds = match current(size, rows)? {
         None if !at_quick.measurements.is_empty() => current(Size::Quick, &at_quick.measurements)?,
@@ -118,6 +125,12 @@ pub(crate) fn measurements(project: &Project, size: Size, slug: &str) -> Result<
     } else {
         Vec::new()
     })
+}
+
+/// Returns the manifest with which a paper's full-size report was measured, if it records a valid one.
+pub(crate) fn measured_manifest(project: &Project, slug: &str) -> Option<Manifest> {
+    let text = manifest_copy::read(&committed_folder(project, Size::Paper, slug))?;
+    Some(manifest_copy::parse(slug, &text, &project.tables())?.requested(&[]))
 }
 
 /// Returns what a committed report's verdicts depend on; empty if there is no report.

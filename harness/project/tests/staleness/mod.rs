@@ -236,15 +236,12 @@ fn a_changed_constant_fails_until_its_experiment_runs_again() {
     let project = build::<2, 1>(&folder, "changed");
     let stale = ["results of `kernel` have changed"; 2];
     assert_problems(&project, &stale);
-    // Neither a sample that misses the change nor an unrelated update hides it.
+    // A sample that misses the change does not hide it.
     assert!(
         stamp(&project).unstamped[0]
             .1
             .contains("a sample is not enough")
     );
-    project
-        .update(&UpdateRequest::new("my-paper"))
-        .expect("it updates");
     assert_problems(&project, &stale);
 
     project.refresh(&[]).expect("it refreshes");
@@ -330,7 +327,8 @@ fn a_stamp_does_not_hide_changed_results() {
     project
         .update(&UpdateRequest::new("my-paper"))
         .expect("it updates");
-    assert_problems(&project, &stale);
+    assert_problems(&project, &[]);
+    assert_problems(&build::<1, 1>(&folder, "first"), &stale);
 }
 
 #[test]
@@ -366,7 +364,7 @@ fn a_quick_report_without_a_record_gets_a_warning_until_it_is_refreshed() {
 }
 
 #[test]
-fn a_refresh_announces_its_long_runs_and_the_confirmation_first() {
+fn an_update_announces_its_long_runs_and_the_confirmation_first() {
     let folder = committed();
     let statement = "[[statement]]\nsays = \"It is small\"\ncentral = true\nclaims = \"C1\"\n";
     let manifest =
@@ -380,14 +378,16 @@ fn a_refresh_announces_its_long_runs_and_the_confirmation_first() {
     let mut config = program::<2, 1>("changed");
     config.observer = messages.clone();
     let project = Project::open(folder.path(), config).expect("a project");
-    project.refresh(&[]).expect("it refreshes");
+    project
+        .update(&UpdateRequest::new("my-paper"))
+        .expect("it updates");
 
     let text = messages.take("").join("\n");
     let positions = [
-        "the refresh needs these runs, which take about",
-        "my-paper: `kernel` at size full",
-        "my-paper: the claims at size quick under 2 other seeds",
-        "will then need a new confirmation",
+        "the update needs these runs, which take about",
+        "my-paper, report at size full: kernel",
+        "my-paper, 2 other seeds at size quick: C1",
+        "my-paper, confirmation: C1",
         "testing the claims with other seeds",
     ]
     .map(|line| text.find(line));

@@ -61,14 +61,15 @@ fn a_refresh_starts_no_run_that_lacks_its_dataset() {
 }
 
 #[test]
-fn the_plan_of_an_update_names_what_would_stay_stale() {
+fn the_plan_of_an_update_has_the_experiments_whose_results_have_changed() {
     let folder = committed();
     let (project, batches) = changed(&folder);
-    let mut request = UpdateRequest::new("my-paper");
-    project.plan_update(&request).expect("a plan");
-    assert_eq!(batches.0.take("`pixels` have changed").len(), 1);
-
-    request.rerun.push("pixels".to_owned());
-    project.plan_update(&request).expect("a plan");
+    let plan = project.plan_update(&UpdateRequest::new("my-paper"));
+    let runs = plan.expect("a plan").runs;
+    let runs: Vec<_> = runs
+        .iter()
+        .map(|run| (&*run.target, run.listed_names()))
+        .collect();
+    assert_eq!(runs, [("report at size full", "pixels".to_owned())]);
     assert_eq!(batches.0.take("stale"), [""; 0]);
 }

@@ -1,4 +1,4 @@
-//! Reads the full-size report in Git's `HEAD`, from which an update starts.
+//! Reads the report from which an update starts. At full size, that is the one in Git's `HEAD`, if there is one.
 
 use std::path::Path;
 
@@ -15,28 +15,34 @@ use crate::staleness::record::{Record, RecordFile};
 use crate::workspace::scratch::Scratch;
 use crate::workspace::{LoadedPaper, Project, git};
 
-/// A full-size report, with what produced it.
+/// A report, with what produced it.
 pub(super) struct CommittedReport {
     pub(super) report: Report,
+    /// A quick report records only digests of its manifest, so this is the present one.
     pub(super) manifest: Manifest,
-    pub(super) provenance: Provenance,
+    /// Only a full-size report has one.
+    pub(super) provenance: Option<Provenance>,
     pub(super) record: Record,
     pub(super) record_file: Option<RecordFile>,
     pub(super) samples: Option<Samples>,
 }
 
 impl CommittedReport {
-    /// Reads a paper's report. `advice` ends the message if there is no usable one.
-    pub(super) fn read(project: &Project, paper: &LoadedPaper, advice: &str) -> Result<Self> {
+    /// Reads a paper's report.
+    pub(super) fn read(project: &Project, paper: &LoadedPaper, size: Size) -> Result<Self> {
         let slug = paper.slug();
+        let on_disk = project.reports(size).join(slug);
+        if size != Size::Paper {
+            return Self::in_folder(project, paper, &on_disk, Manifest::clone(&paper.manifest));
+        }
+
         let report_name = format!("reports/paper/{slug}");
         let scratch = Scratch::new(&project.store(), project.observer())?;
-        if !git::export(&project.root, "HEAD", &report_name, is_data, scratch.path())? {
-            return usage_error(format!(
-                "{report_name} is not in git; {advice}, and commit it"
-            ));
-        }
-        let folder = scratch.path().join(&report_name);
+        let folder = if git::export(&project.root, "HEAD", &report_name, is_data, scratch.path())? {
+            scratch.path().join(&report_name)
+        } else {
+            on_disk
+        };
 
         let manifest_name = project.manifest_name(slug);
         let text = match manifest_copy::read(&folder) {
@@ -48,22 +54,34 @@ impl CommittedReport {
             text.and_then(|text| manifest_copy::parse(slug, &text, &project.tables()))
         else {
             return usage_error(format!(
-                "{manifest_name} was invalid when {report_name} was committed; {advice}"
+                "{manifest_name} was invalid when {report_name} was committed; run `{} run {slug} --size full`",
+                project.call()
             ));
         };
 
-        let report = Report::read(&folder)?;
-        let mut record = Record::read(project, &folder, slug)?.with_cells(&paper.manifest, &report);
-        if record.definition.is_none() {
-            record.definition = Definition::of(&manifest, Size::Paper);
+        let mut committed = Self::in_folder(project, paper, &folder, manifest)?;
+        committed.provenance = Some(Provenance::read(&folder)?);
+        if committed.record.definition.is_none() {
+            committed.record.definition = Definition::of(&committed.manifest, size);
         }
+        Ok(committed)
+    }
+
+    fn in_folder(
+        project: &Project,
+        paper: &LoadedPaper,
+        folder: &Path,
+        manifest: Manifest,
+    ) -> Result<Self> {
+        let report = Report::read(folder)?;
+        let record = Record::read(project, folder, paper.slug())?;
         Ok(Self {
+            record: record.with_cells(&paper.manifest, &report),
             report,
             manifest,
-            provenance: Provenance::read(&folder)?,
-            record,
-            record_file: RecordFile::read(&folder)?,
-            samples: Samples::read(&folder)?,
+            provenance: None,
+            record_file: RecordFile::read(folder)?,
+            samples: Samples::read(folder)?,
         })
     }
 }

@@ -1,56 +1,48 @@
-//! Updates a committed full-size report by running only the cells that a change affects.
+//! Brings a paper's committed reports, other seeds and confirmation up to date, and reruns only what has changed.
 
 mod committed;
+mod plan;
+mod report;
 mod reuse;
+mod smoke;
+mod step;
 
-use std::collections::{BTreeMap, BTreeSet};
-use std::sync::Arc;
-use std::time::Duration;
+use std::collections::BTreeSet;
 
-use anyhow::{Result, bail};
+use anyhow::Result;
+use harness_core::Size;
+use harness_core::claims::Kind;
 
-use harness_core::{Outcome, Run, RunTable, Size};
-use harness_report::{Context, Report};
-use harness_scheduler::{Engine, Plan};
-
-use self::committed::CommittedReport;
-use self::reuse::{ReusePlan, SIZE};
-use crate::error::usage_error;
-use crate::execution::estimates::estimate;
-use crate::execution::{execute, missing_data, threads};
-use crate::publish::digests;
-use crate::publish::overview::overview;
-use crate::publish::render::{committed_files, render_report};
-use crate::records::committed::context_of;
-use crate::records::evidence;
-use crate::records::manifest_copy;
-use crate::records::native::Samples;
-use crate::run::RunPlan;
-use crate::staleness::change::Change;
-use crate::staleness::compare::{changes, excuse_environment};
-use crate::staleness::definition::command_digest;
-use crate::staleness::local::LocalRecord;
-use crate::staleness::recording::record_smoke_results;
-use crate::staleness::smoke::{Drift, listed};
+pub use self::plan::{PlannedRun, UpdatePlan, total_time};
+use self::report::CellCounts;
+use self::step::ReportStep;
+use super::confirm;
+use super::stability::{FragileClaim, renewal};
+use crate::publish::render::{render_again, render_report};
+use crate::publish::stability::pages;
+use crate::records::committed::{committed_folder, committed_results, measurements};
+use crate::records::evidence::{confirmation, retired};
+use crate::records::verdicts::{Verdicts, verdicts};
 use crate::staleness::warnings::warn_of_report;
-use crate::staleness::{current, leaks, messages};
-use crate::workspace::observer::Purpose;
+use crate::staleness::{is_report_stale, leaks, memo, version_leaks};
+use crate::workspace::gitignore::{ignore_scratch, ignore_store};
+use crate::workspace::layout::COMMITTED;
 use crate::workspace::{LoadedPaper, Project, experiment};
 
-/// The report to update.
+/// The paper to update.
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 pub struct UpdateRequest {
     /// The paper's slug.
     pub paper: String,
-    /// Experiments whose results a change to the code has altered.
+    /// Experiments whose results a change to the code has altered, although their smoke cells do not show it.
     pub rerun: Vec<String>,
     /// The number of parallel jobs; one per core by default.
     pub jobs: Option<u32>,
 }
 
 impl UpdateRequest {
-    /// Creates a request that follows changes to the manifest only.
+    /// Creates a request that follows changes to the manifest and to the smoke results.
     pub fn new(paper: impl Into<String>) -> Self {
         Self {
             paper: paper.into(),
@@ -64,383 +56,253 @@ impl UpdateRequest {
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 pub struct Updated {
-    /// The number of cells that were run or read from the cache.
+    /// The paper's slug.
+    pub paper: &'static str,
+    /// The number of full-size cells that were run or read from the cache.
     pub read: usize,
-    /// The number of cells whose committed results were kept.
+    /// The number of full-size cells whose committed results were kept.
     pub kept: usize,
     /// The paper's answer to "Does it hold?".
     pub answer: String,
+    /// The deciding claims whose verdicts differ in the confirmation.
+    pub unconfirmed: Vec<FragileClaim>,
     /// One sentence for each error in the results, such as a control that passes.
     pub problems: Vec<String>,
 }
 
-impl Project {
-    /// Updates a paper's committed full-size report to its current manifest.
-    ///
-    /// The report is read from git. Numbers whose definition and cells are unchanged are kept, so the
-    /// result equals that of a whole run unless the code has changed outside [`UpdateRequest::rerun`].
-    pub fn update(&self, request: &UpdateRequest) -> Result<Updated> {
-        let _files = self.enter_file_scope();
-        self.limit_jobs(request.jobs);
-        let updated = apply(self, request)?;
-        warn_of_report(self, &request.paper, SIZE);
-        Ok(updated)
-    }
-
-    /// Returns the cells that [`Self::update`] would read and a time estimate, without running them.
-    pub fn plan_update(&self, request: &UpdateRequest) -> Result<RunPlan> {
-        let _files = self.enter_file_scope();
-        self.limit_jobs(request.jobs);
-        let update = Update::new(self, request)?;
-        update.warn_of_stale_results(self);
-        let plan = update.plan(self)?;
-        Ok(RunPlan::new(
-            self,
-            &update.engine,
-            &plan,
-            threads(request.jobs),
-        ))
-    }
+/// The command that asks for a renewal.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Mode {
+    /// `check --fix` renews only stale reports and other seeds. It runs a worker whose code has changed as a whole.
+    Fix,
+    Update,
+    /// `update --plan` writes nothing.
+    Plan,
 }
 
-/// Runs the needed cells, and writes the report and the pages that quote it.
-pub(super) fn apply(project: &Project, request: &UpdateRequest) -> Result<Updated> {
-    let update = Update::new(project, request)?;
-    let paper = update.paper.clone();
-    let slug = paper.slug();
-
-    let plan = update.plan(project)?;
-    update.engine.store().prepare_to_write()?;
-    let mut executed = execute(
-        project,
-        &update.engine,
-        &plan,
-        threads(request.jobs),
-        Purpose::Run,
-        &[],
-    )?;
-    drop(plan);
-    let runs = executed.execution.tables.remove(slug).unwrap_or_default();
-    let durations = executed.durations.remove(slug).unwrap_or_default();
-
-    update.check(project, &runs)?;
-    update.warn_of_other_code(project);
-    let updated = update.write(project, &runs, &durations)?;
-
-    let check_only = false;
-    if leaks::remove(project, &paper, SIZE)? {
-        render_report(project, &paper, SIZE, check_only)?;
-    }
-    if project.reports(Size::Quick).join(slug).is_dir() {
-        render_report(project, &paper, Size::Quick, check_only)?;
-    }
-    overview(project, check_only)?;
-    Ok(updated)
-}
-
-/// Returns the changes since the full-size report in Git's `HEAD`, including the results of uncommitted runs.
-pub(super) fn changes_since_commit(project: &Project, paper: &LoadedPaper) -> Result<Vec<Change>> {
-    let slug = paper.slug();
-    let Update {
-        committed,
-        mut changes,
-        ..
-    } = Update::new(project, &UpdateRequest::new(slug))?;
-
-    let digests: BTreeMap<_, _> = committed
-        .report
-        .cells
-        .iter()
-        .map(|row| (row.cell(slug), &row.digest))
-        .collect();
-    for row in Report::read(&project.reports(SIZE).join(slug))?.cells {
-        let differs = digests
-            .get(&row.cell(slug))
-            .is_some_and(|digest| **digest != row.digest);
-        if differs && paper.manifest.experiment(&row.experiment).is_some() {
-            changes.push(Change::Results(row.experiment));
-        }
-    }
-    changes.dedup();
-    Ok(changes)
-}
-
-/// A committed report, compared with the current manifest and code.
-struct Update {
+/// One paper to renew.
+struct Job {
     paper: LoadedPaper,
-    engine: Engine,
-    committed: CommittedReport,
-    changes: Vec<Change>,
-    /// Experiments of which no result is kept.
-    stale: BTreeSet<String>,
-    reuse: ReusePlan,
+    rerun: BTreeSet<String>,
+    jobs: Option<u32>,
+    mode: Mode,
 }
 
-impl Update {
-    /// Plans which committed results to reuse. An experiment is stale if its setup changed or the
-    /// request names it; a changed key makes all experiments stale.
-    fn new(project: &Project, request: &UpdateRequest) -> Result<Self> {
+impl Job {
+    fn new(project: &Project, request: &UpdateRequest, mode: Mode) -> Result<Self> {
         project.require_own("update")?;
+        project.limit_jobs(request.jobs);
         let paper = project.load_one(&request.paper)?;
         for name in &request.rerun {
             experiment(&paper.manifest, name)?;
         }
-        let advice = format!("run `{} run {} --size full`", project.call(), paper.slug());
-        if paper.manifest.has_leaderboard() {
-            return usage_error(format!("a race cannot be updated in parts; {advice}"));
-        }
-
-        let mut committed = CommittedReport::read(project, &paper, &advice)?;
-        let mut current = current::describe(
-            project,
-            &paper,
-            SIZE,
-            &mut committed.record,
-            &committed.report,
-        );
-        current.results = current::smoke_results(project, &paper, SIZE)?;
-        let mut changes = changes(&committed.record, &current);
-        excuse_environment(&committed.record, &current, &mut changes);
-
-        let mut stale: BTreeSet<String> = request.rerun.iter().cloned().collect();
-        for change in &changes {
-            match change {
-                Change::Setup(name) => {
-                    stale.insert(name.clone());
-                }
-                Change::Key(_) => stale.extend(current.cells.keys().cloned()),
-                _ => {}
-            }
-        }
-
         Ok(Self {
-            engine: project.engine(project.store(), project.datasets())?,
-            reuse: ReusePlan::new(&paper.manifest, &committed, &stale),
             paper,
-            committed,
-            changes,
-            stale,
+            rerun: request.rerun.iter().cloned().collect(),
+            jobs: request.jobs,
+            mode,
         })
     }
 
-    /// Writes the report from the new runs and the kept numbers, and then its record.
-    fn write(
-        self,
-        project: &Project,
-        runs: &RunTable,
-        durations: &BTreeMap<String, Duration>,
-    ) -> Result<Updated> {
-        let drift = self.remaining_drift(runs);
-        let Self {
-            paper,
-            committed,
-            stale,
-            reuse,
-            ..
-        } = self;
-        let slug = paper.slug();
-        let manifest = &paper.manifest;
-        let folder = project.reports(SIZE).join(slug);
-
-        let local = LocalRecord::read(project, &folder);
-        let partial = project.measure(&paper.paper, manifest, SIZE, runs, &Context::default());
-        let report = reuse.complete(slug, partial.report);
-        let mut evidence = Arc::clone(&paper.evidence);
-        evidence::compare(
-            project,
-            manifest,
-            Arc::make_mut(&mut evidence),
-            &report.measurements,
-        );
-        let context = context_of(project, manifest, &evidence, SIZE, &report.measurements)?;
-        let mut results = project.judge(manifest, SIZE, report, &context);
-        let files = committed_files(project, &mut results, &folder)?;
-        digests::write(&results.report, &files, &folder)?;
-        project.renew_evidence(slug);
-
-        let seconds = experiment_seconds(&committed, &results.report, &stale, durations);
-        let mut provenance = committed.provenance;
-        provenance.experiment_seconds = seconds;
-        provenance.cells = results.report.cells.len();
-        provenance.write(&folder)?;
-
-        if manifest.has_native_arithmetic() {
-            let is_mixed = false;
-            let mut samples = Samples::of(runs.runs(), is_mixed);
-            let digests = results.report.cells.iter().map(|row| &*row.digest);
-            samples.complete(&digests.collect(), committed.samples.unwrap_or_default());
-            samples.write(&folder)?;
-        }
-
-        manifest_copy::write(&folder, paper.paper.manifest)?;
-        if let Some(mut file) = committed.record_file {
-            let is_same_command = committed.record.command == command_digest(manifest);
-            file.command = if is_same_command {
-                None
-            } else {
-                committed.record.command
-            };
-            file.write(&folder)?;
-        }
-        if let Some(local) = local {
-            local.write(project, &folder);
-        }
-
-        let smoke = current::smoke_results(project, &paper, SIZE)?;
-        record_smoke_results(
-            project,
-            slug,
-            &smoke.except(&drift, committed.record.results),
-        )?;
-
-        Ok(Updated {
-            read: runs.runs().len(),
-            kept: provenance.cells - runs.runs().len(),
-            answer: results.answer(),
-            problems: results.problems(SIZE),
-        })
+    /// Returns whether its other seeds are renewed. `check` demands them only of a paper with main claims.
+    fn renews_other_seeds(&self) -> bool {
+        let mut claims = self.paper.manifest.claims.iter();
+        self.mode != Mode::Fix || claims.any(|claim| claim.kind == Kind::Headline)
     }
 
-    /// Returns the experiments that stay stale, because their smoke results differ and these runs do not cover them.
-    fn remaining_drift(&self, runs: &RunTable) -> Drift {
-        let mut drift = Drift::default();
-        for change in &self.changes {
-            if let Change::Results(name) | Change::Unverified(name) = change {
-                drift.changed.insert(name.clone());
-            }
-        }
-        drift.clear_covered(&self.paper.manifest, runs.runs());
-        drift
+    fn confirms(&self) -> bool {
+        self.mode != Mode::Fix
+    }
+}
+
+impl Project {
+    /// Updates a paper's quick report to its current manifest and code, and so its full-size report, other seeds and
+    /// confirmation, as far as it has them.
+    ///
+    /// Numbers whose definition and cells are unchanged are kept, even without a cache. The result equals that of whole
+    /// runs, unless the code has changed in a way that neither the smoke cells nor [`UpdateRequest::rerun`] show.
+    pub fn update(&self, request: &UpdateRequest) -> Result<Updated> {
+        // There is one result for each request.
+        Ok(self.update_all(std::slice::from_ref(request))?.remove(0))
     }
 
-    fn plan(&self, project: &Project) -> Result<Plan<'_>> {
-        let cells = self.reuse.needed.iter().cloned().collect();
-        let mut plan = self.engine.plan([self.paper.work(cells)])?;
-        estimate(project, SIZE, &mut plan)?;
-        missing_data::warn(project, &self.engine, &plan);
+    /// Like [`Self::update`], for several papers. One estimate of the long runs precedes them all.
+    pub fn update_all(&self, requests: &[UpdateRequest]) -> Result<Vec<Updated>> {
+        let _files = self.enter_file_scope();
+        let jobs = requests.iter().map(|it| Job::new(self, it, Mode::Update));
+        let jobs = jobs.collect::<Result<Vec<_>>>()?;
+        let counts = renew(self, &jobs)?;
+
+        let slugs = jobs.iter().map(|job| job.paper.slug());
+        let updated = slugs.zip(counts).map(|(slug, it)| outcome(self, slug, it));
+        updated.collect()
+    }
+
+    /// Returns the runs of [`Self::update`] with their time estimates, without starting them.
+    pub fn plan_update(&self, request: &UpdateRequest) -> Result<UpdatePlan> {
+        let _files = self.enter_file_scope();
+        let job = Job::new(self, request, Mode::Plan)?;
+        let quick = ReportStep::new(self, &job, Size::Quick)?;
+        let full_size = ReportStep::new(self, &job, Size::Paper)?;
+        let plan = UpdatePlan::new(self, &job, [&quick, &full_size])?;
+        if let Err(error) = plan.require_data(self) {
+            self.warn(&error.to_string());
+        }
         Ok(plan)
     }
 
-    /// Warns of the changes that this update would not follow.
-    fn warn_of_stale_results(&self, project: &Project) {
-        // `check` also sees the cache, and a report that is not committed yet.
-        let mut remaining = project
-            .full_size_changes(self.paper.slug())
-            .unwrap_or_default();
-        remaining.extend_from_slice(&self.changes);
-        remaining.sort();
-        remaining.dedup();
-
-        remaining.retain(|change| match change {
-            Change::Results(name) => !self.stale.contains(name),
-            Change::Sources => self.paper.manifest.worker.is_some(),
-            Change::File(_) | Change::Numbers(_) | Change::CachedRuns(_) => true,
-            _ => false,
+    /// Regenerates the stale reports, smoke digests, recorded results and stability tables of some papers, or of
+    /// all. An experiment whose smoke results changed runs again at full size, which can take hours.
+    pub fn refresh(&self, slugs: &[String]) -> Result<()> {
+        let _files = self.enter_file_scope();
+        self.require_own("check --fix")?;
+        let jobs = self.load(slugs)?.into_iter().map(|paper| Job {
+            paper,
+            rerun: BTreeSet::new(),
+            jobs: None,
+            mode: Mode::Fix,
         });
-        if let Some(message) = messages::stale(project, self.paper.slug(), SIZE, &remaining) {
-            project.warn(&message);
-        }
+        renew(self, &jobs.collect::<Vec<_>>()).map(drop)
+    }
+}
+
+/// Renews the papers' records and pages, and returns the counts of their full-size cells.
+fn renew(project: &Project, jobs: &[Job]) -> Result<Vec<CellCounts>> {
+    let slugs: Vec<String> = jobs.iter().map(|it| it.paper.slug().to_owned()).collect();
+    let mut earlier = Vec::new();
+    for slug in &slugs {
+        let of_size = |size| (slug, size, verdicts(&committed_folder(project, size, slug)));
+        earlier.extend(COMMITTED.map(of_size));
     }
 
-    /// Warns if results of a worker's earlier code are kept. Unlike those of Rust code, no smoke run checks them.
-    fn warn_of_other_code(&self, project: &Project) {
-        let mut kept: BTreeSet<String> = self.committed.record.cells.keys().cloned().collect();
-        kept.retain(|name| {
-            !self.stale.contains(name) && self.paper.manifest.experiment(name).is_some()
-        });
-        if self.paper.manifest.worker.is_some()
-            && self.changes.contains(&Change::Sources)
-            && !kept.is_empty()
+    // The pages quote each other and the stability tables, and judge by the current criteria.
+    let result = renew_records(project, jobs).and_then(|counts| {
+        render_again(project, &slugs)?;
+        if !project.has_uncompiled_report() {
+            let check_only = false;
+            pages(project, check_only)?;
+        }
+        Ok(counts)
+    });
+    // A failure may come after some reports were replaced.
+    for (slug, size, verdicts) in &earlier {
+        warn_of_changed_verdicts(project, slug, *size, verdicts);
+    }
+    result
+}
+
+fn renew_records(project: &Project, jobs: &[Job]) -> Result<Vec<CellCounts>> {
+    // An earlier version may have left its logs and variants where Git sees them.
+    if project.store().is_dir() {
+        ignore_store(&project.store());
+    }
+    if Size::ALL.iter().any(|size| project.scratch(*size).is_dir()) {
+        ignore_scratch(project.scratch_parent());
+    }
+
+    // The quick reports come first, because their numbers decide which claims need other seeds.
+    for job in jobs {
+        prepare(project, &job.paper)?;
+        ReportStep::new(project, job, Size::Quick)?.execute(project, job)?;
+    }
+
+    let quick = ReportStep::nothing(Size::Quick);
+    let (mut steps, mut plans) = (Vec::new(), Vec::new());
+    for job in jobs {
+        let full_size = ReportStep::new(project, job, Size::Paper)?;
+        let plan = UpdatePlan::new(project, job, [&quick, &full_size])?;
+        plan.require_data(project)?;
+        steps.push(full_size);
+        plans.push(plan);
+    }
+    plan::announce(project, &plans);
+
+    let long_runs = jobs.iter().zip(&steps);
+    long_runs
+        .map(|(job, full_size)| run_long(project, job, full_size))
+        .collect()
+}
+
+/// Converts and cleans what earlier versions wrote, and records what the old reports alone can tell.
+fn prepare(project: &Project, paper: &LoadedPaper) -> Result<()> {
+    let slug = paper.slug();
+    memo::forget(project, paper);
+    version_leaks::remove(project, slug)?;
+    retired::record(project, slug, &paper.evidence)?;
+
+    // A damaged report has no digests to convert, and is about to be replaced.
+    let is_readable = |size| measurements(project, size, slug).is_ok();
+    for size in COMMITTED.into_iter().filter(|size| is_readable(*size)) {
+        renewal::upgrade(project, paper, size)?;
+    }
+    if is_readable(Size::Paper) {
+        confirm::upgrade(project, paper)?;
+    }
+
+    for size in COMMITTED {
+        if leaks::remove(project, paper, size)? {
+            let check_only = false;
+            render_report(project, paper, size, check_only)?;
+        }
+    }
+    Ok(())
+}
+
+/// Renews a paper's full-size report, its other seeds and its confirmation.
+fn run_long(project: &Project, job: &Job, full_size: &ReportStep) -> Result<CellCounts> {
+    let paper = &job.paper;
+    let counts = full_size.execute(project, job)?;
+    let has_full_size = committed_folder(project, Size::Paper, paper.slug()).is_dir();
+    if has_full_size {
+        smoke::renew_smoke_digests(project, paper)?;
+    }
+
+    if job.renews_other_seeds() {
+        for size in COMMITTED {
+            renewal::renew(project, paper, size, job.jobs)?;
+        }
+    }
+    // A confirmation of numbers that are about to change would waste its seed.
+    if job.confirms() && has_full_size && !is_report_stale(project, paper, Size::Paper)? {
+        confirm::renew(project, paper, job.jobs)?;
+    }
+    Ok(counts)
+}
+
+/// Describes a paper's largest report after its update, and warns of whatever is still stale.
+fn outcome(project: &Project, slug: &'static str, counts: CellCounts) -> Result<Updated> {
+    for size in COMMITTED {
+        warn_of_report(project, slug, size);
+    }
+    let paper = project.load_one(slug)?;
+    let size = if committed_folder(project, Size::Paper, slug).is_dir() {
+        Size::Paper
+    } else {
+        Size::Quick
+    };
+
+    let results = committed_results(project, &paper, size)?;
+    let mut problems = results.problems(size);
+    problems.extend(confirmation::problem(project, &paper)?);
+    Ok(Updated {
+        paper: slug,
+        read: counts.read,
+        kept: counts.kept,
+        answer: results.answer(),
+        unconfirmed: confirm::differing_claims(project, &paper)?,
+        problems,
+    })
+}
+
+fn warn_of_changed_verdicts(project: &Project, slug: &str, size: Size, earlier: &Verdicts) {
+    for (claim, now) in verdicts(&committed_folder(project, size, slug)) {
+        if let Some(before) = earlier.get(&claim)
+            && *before != now
         {
+            let [before, now] = [before, &now].map(|verdict| verdict.replace('-', " "));
             project.warn(&format!(
-                "the sources have changed since the report was run; if that alters results, add `--rerun {}`",
-                listed(&kept)
+                "changed verdict in reports/{size}/{slug}: {claim} was {before}, and is now {now}"
             ));
         }
     }
-
-    /// Refuses runs that would lose a committed result, or that show the kept ones to be outdated.
-    fn check(&self, project: &Project, runs: &RunTable) -> Result<()> {
-        let slug = self.paper.slug();
-        let rows: BTreeMap<_, _> = self
-            .committed
-            .report
-            .cells
-            .iter()
-            .map(|row| (row.cell(slug), row))
-            .collect();
-
-        for run in runs.runs() {
-            let cell = &run.cell;
-            let name = &*cell.experiment;
-            let is_changed = rows
-                .get(cell)
-                .is_some_and(|row| !self.agrees_with(run, &row.digest));
-            let problem = match &run.outcome {
-                Outcome::Failed { message } => format!("failed: {message}"),
-                Outcome::Skipped { reason } if is_changed => format!("was skipped: {reason}"),
-                _ if is_changed && !self.stale.contains(name) => {
-                    format!(
-                        "differs from its committed result; add `--rerun {name}` to `{} update {}`",
-                        project.call(),
-                        cell.paper
-                    )
-                }
-                _ => continue,
-            };
-            bail!("the report is unchanged, because {cell} {problem}");
-        }
-        Ok(())
-    }
-
-    /// Returns whether a run has the committed result, or one that native arithmetic tolerates on another processor.
-    fn agrees_with(&self, run: &Run, digest: &str) -> bool {
-        if digest == harness_formats::outcomes::digest(&run.records, &run.outcome) {
-            return true;
-        }
-        match (
-            &self.committed.samples,
-            self.paper.manifest.paper.native_arithmetic,
-        ) {
-            (Some(samples), Some(tolerance)) => {
-                samples.is_foreign() && samples.gap(digest, run, tolerance).is_tolerated()
-            }
-            _ => false,
-        }
-    }
-}
-
-/// Returns the CPU time of each experiment. That of a kept one is scaled by its new number of cells.
-fn experiment_seconds(
-    committed: &CommittedReport,
-    report: &Report,
-    stale: &BTreeSet<String>,
-    durations: &BTreeMap<String, Duration>,
-) -> BTreeMap<String, f64> {
-    let earlier_counts = counts(&committed.report);
-    let mut times = BTreeMap::new();
-    for (name, cells) in counts(report) {
-        let earlier = committed
-            .provenance
-            .experiment_seconds
-            .get(name)
-            .zip(earlier_counts.get(name));
-        let seconds = match earlier {
-            Some((seconds, earlier_cells)) if !stale.contains(name) => {
-                seconds * (cells / earlier_cells)
-            }
-            _ => durations.get(name).map_or(0.0, Duration::as_secs_f64),
-        };
-        times.insert(name.to_owned(), seconds);
-    }
-    times
-}
-
-/// Returns the number of cells of each experiment.
-fn counts(report: &Report) -> BTreeMap<&str, f64> {
-    let mut counts = BTreeMap::new();
-    for row in &report.cells {
-        *counts.entry(row.experiment.as_str()).or_default() += 1.0;
-    }
-    counts
 }

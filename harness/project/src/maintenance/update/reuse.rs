@@ -16,34 +16,49 @@ use harness_core::final_value::Directions;
 use harness_core::manifest::{ExperimentSpec, Manifest};
 use harness_core::tuning::{FIRST_PILOT, Tuner};
 use harness_core::{Axes, Cell, Size, grid};
+use harness_formats::claims::ordered;
 use harness_report::Report;
 
 use super::committed::CommittedReport;
 use crate::records::parts::{MeasurementSeries, PartName, ReportPart, parts};
 
-/// Smaller sizes are cheap enough to run whole.
-pub(super) const SIZE: Size = Size::Paper;
-
 /// The reduction and the cells of a part. Parts with equal keys have equal numbers.
 type PartKey = (String, Vec<Cell>);
 
+/// A part of a report, with what decides whether its numbers can be kept.
+#[derive(PartialEq)]
+struct KeyedPart {
+    name: PartName,
+    key: PartKey,
+    /// Whether the committed results of all its cells still hold.
+    is_reusable: bool,
+    /// Whether any of its cells runs at this size.
+    has_cells: bool,
+}
+
 /// The numbers that are kept, and the cells that all others need.
 pub(super) struct ReusePlan {
+    size: Size,
+    /// The tests of which every row is kept, including those of their targets and audits, each with its claim.
+    whole_tests: BTreeSet<(String, String)>,
     /// The kept parts, under their current names.
     kept: Report,
     /// The tables that the committed report lacks, and that the needed cells would fill only in part.
     omitted: Vec<String>,
     pub(super) needed: BTreeSet<Cell>,
+    /// The claims whose own numbers are measured again.
+    pub(super) remeasured: BTreeSet<String>,
 }
 
 impl ReusePlan {
     /// Compares a manifest with that of a committed report. No result of a `stale` experiment is kept.
     pub(super) fn new(
         manifest: &Manifest,
+        size: Size,
         committed: &CommittedReport,
         stale: &BTreeSet<String>,
     ) -> Self {
-        let planned: BTreeSet<Cell> = grid::cells(manifest, SIZE).into_iter().collect();
+        let planned: BTreeSet<Cell> = grid::cells(manifest, size).into_iter().collect();
         // A cell's digest covers the scalars of its targets.
         let mut stale = stale.clone();
         for spec in &manifest.experiments {
@@ -62,23 +77,76 @@ impl ReusePlan {
         }
 
         let mut plan = Self {
+            size,
+            whole_tests: BTreeSet::new(),
             kept,
             omitted: Vec::new(),
             needed: missing.clone(),
+            remeasured: BTreeSet::new(),
         };
-        plan.keep_parts(manifest, committed, &missing);
+        // A part without cells at this size costs nothing to measure again.
+        let is_reusable = |part: &ReportPart<'_>, cells: &[Cell]| {
+            let mut sources = part.sources.iter();
+            !sources.any(|(spec, _)| stale.contains(&spec.name))
+                && !cells.iter().any(|cell| missing.contains(cell))
+                && cells.iter().any(|cell| planned.contains(cell))
+        };
+        let keyed = |source| -> Vec<KeyedPart> {
+            let parts = parts(source, size).into_iter().map(|part| {
+                let key = key(manifest, size, &part);
+                KeyedPart {
+                    is_reusable: is_reusable(&part, &key.1),
+                    has_cells: key.1.iter().any(|cell| planned.contains(cell)),
+                    name: part.name,
+                    key,
+                }
+            });
+            parts.collect()
+        };
+        let (before, now) = (keyed(&committed.manifest), keyed(manifest));
+
+        plan.keep_whole_tests(manifest, committed, &before, &now);
+        plan.keep_parts(committed, &before, now);
         plan.keep_tables_of_failed_runs(manifest, committed, &missing);
         plan.keep_tables_of_candidates(manifest, committed);
         plan.needed.retain(|cell| planned.contains(cell));
         plan
     }
 
-    /// Keeps each test, figure and table that the report has under any name, unless one of its cells is `missing`.
-    fn keep_parts(
+    /// Keeps all rows of each test that has the same name, series and controls as before.
+    fn keep_whole_tests(
         &mut self,
         manifest: &Manifest,
         committed: &CommittedReport,
-        missing: &BTreeSet<Cell>,
+        before: &[KeyedPart],
+        now: &[KeyedPart],
+    ) {
+        let rows = &committed.report.measurements;
+        let measured: BTreeSet<MeasurementSeries> = rows.iter().map(series).collect();
+        let is_stored = |part: &&KeyedPart| matches!(&part.name, PartName::Measurements(it) if part.is_reusable && measured.contains(it));
+
+        let before = by_test(before);
+        for ((id, test), parts) in by_test(now) {
+            let [earlier, present] = [&committed.manifest, manifest].map(|it| it.claim(id));
+            if before.get(&(id, test)) == Some(&parts)
+                && parts.iter().all(is_stored)
+                && earlier.map(|it| &it.rules) == present.map(|it| &it.rules)
+            {
+                self.whole_tests.insert((id.to_owned(), test.to_owned()));
+            }
+        }
+        let kept = rows
+            .iter()
+            .filter(|row| self.whole_tests.contains(&test_of(row)));
+        self.kept.measurements.extend(kept.cloned());
+    }
+
+    /// Keeps each other series, figure and table that the report has under any name.
+    fn keep_parts(
+        &mut self,
+        committed: &CommittedReport,
+        before: &[KeyedPart],
+        now: Vec<KeyedPart>,
     ) {
         let report = &committed.report;
         let mut measured: BTreeMap<MeasurementSeries, Vec<&Measurement>> = BTreeMap::new();
@@ -86,8 +154,8 @@ impl ReusePlan {
             measured.entry(series(row)).or_default().push(row);
         }
 
-        let mut stored: BTreeMap<PartKey, PartName> = BTreeMap::new();
-        for part in parts(&committed.manifest, SIZE) {
+        let mut stored: BTreeMap<&PartKey, &PartName> = BTreeMap::new();
+        for part in before.iter().filter(|part| part.is_reusable) {
             let is_stored = match &part.name {
                 PartName::Measurements(series) => {
                     measured.contains_key(series) && !reads_target(&committed.manifest, series)
@@ -96,14 +164,14 @@ impl ReusePlan {
                 PartName::Table(stem) => report.tables.contains_key(stem),
             };
             if is_stored {
-                stored.insert(key(manifest, &part), part.name);
+                stored.insert(&part.key, &part.name);
             }
         }
-        stored.retain(|(_, cells), _| !cells.iter().any(|cell| missing.contains(cell)));
 
-        for part in parts(manifest, SIZE) {
-            let key = key(manifest, &part);
-            match (stored.get(&key), part.name) {
+        for part in now {
+            match (stored.get(&part.key), part.name) {
+                (_, PartName::Measurements((claim, test, ..)))
+                    if self.whole_tests.contains(&(claim.clone(), test.clone())) => {}
                 (Some(PartName::Measurements(from)), PartName::Measurements(to)) => {
                     self.kept
                         .measurements
@@ -115,7 +183,14 @@ impl ReusePlan {
                 (Some(PartName::Table(from)), PartName::Table(to)) => {
                     self.kept.tables.insert(to, report.tables[from].clone());
                 }
-                _ => self.needed.extend(key.1),
+                (_, name) => {
+                    if let PartName::Measurements((claim, _, _, None)) = name
+                        && part.has_cells
+                    {
+                        self.remeasured.insert(claim);
+                    }
+                    self.needed.extend(part.key.1);
+                }
             }
         }
     }
@@ -135,15 +210,16 @@ impl ReusePlan {
                 continue;
             };
 
-            let points = grid::points(spec, SIZE);
-            let cells = cells(manifest, spec, &points);
+            let points = grid::points(spec, self.size);
+            let cells = cells(manifest, spec, self.size, &points);
             let [before, now] =
                 [&committed.manifest, manifest].map(|it| Directions::new(it, &spec.name));
             let has_same_directions = |point| {
                 let mut metrics = spec.descriptions.keys();
                 metrics.all(|metric| before.at(point, metric) == now.at(point, metric))
             };
-            let is_unchanged = committed.manifest.experiment(&spec.name) == Some(spec)
+            let earlier = committed.manifest.experiment(&spec.name);
+            let is_unchanged = earlier.map(without_prose) == Some(without_prose(spec))
                 && points.iter().all(has_same_directions);
             if is_unchanged && !cells.iter().any(|cell| missing.contains(cell)) {
                 self.kept.tables.insert(stem.clone(), table.clone());
@@ -156,12 +232,12 @@ impl ReusePlan {
     /// Keeps the table of an experiment's candidates if its choices are kept, and its claims read the same quantities.
     fn keep_tables_of_candidates(&mut self, manifest: &Manifest, committed: &CommittedReport) {
         for spec in &manifest.experiments {
-            let Some(tuner) = Tuner::new(manifest, spec, SIZE) else {
+            let Some(tuner) = Tuner::new(manifest, spec, self.size) else {
                 continue;
             };
             let rows = tuner.candidate_quantities(&manifest.claims);
             let earlier = committed.manifest.experiment(&spec.name);
-            let earlier = earlier.and_then(|spec| Tuner::new(&committed.manifest, spec, SIZE));
+            let earlier = earlier.and_then(|spec| Tuner::new(&committed.manifest, spec, self.size));
             let is_unchanged = self.kept.tables.contains_key(&tuner.table_name())
                 && earlier
                     .is_some_and(|it| it.candidate_quantities(&committed.manifest.claims) == rows);
@@ -175,16 +251,20 @@ impl ReusePlan {
                 _ => {
                     let points: BTreeSet<Axes> = rows.into_keys().map(|(point, _)| point).collect();
                     self.needed
-                        .extend(cells(manifest, spec, &Vec::from_iter(points)));
+                        .extend(cells(manifest, spec, self.size, &Vec::from_iter(points)));
                 }
             }
         }
     }
 
     /// Completes a report that was computed from the needed cells alone.
-    pub(super) fn complete(self, slug: &str, mut report: Report) -> Report {
-        let kept = self.kept.measurements.into_iter();
+    pub(super) fn complete(&self, manifest: &Manifest, mut report: Report) -> Report {
+        let slug = &manifest.paper.slug;
+        let is_whole = |row: &Measurement| self.whole_tests.contains(&test_of(row));
+        let (whole, kept): (Vec<_>, Vec<_>) =
+            self.kept.measurements.iter().cloned().partition(is_whole);
         let mut kept: BTreeMap<_, _> = kept
+            .into_iter()
             .map(|row| ((series(&row), row.replicate), row))
             .collect();
         for row in &mut report.measurements {
@@ -193,15 +273,43 @@ impl ReusePlan {
             }
         }
 
-        report.figures.extend(self.kept.figures);
-        report.tables.extend(self.kept.tables);
+        report.measurements.retain(|row| !is_whole(row));
+        report.measurements.extend(whole);
+        report.measurements = ordered(manifest, report.measurements);
+
+        report.figures.extend(self.kept.figures.clone());
+        report.tables.extend(self.kept.tables.clone());
         report.tables.retain(|name, _| !self.omitted.contains(name));
 
-        let rows = self.kept.cells.into_iter().chain(report.cells);
+        let rows = self.kept.cells.iter().cloned().chain(report.cells);
         let rows: BTreeMap<Cell, _> = rows.map(|row| (row.cell(slug), row)).collect();
         report.cells = rows.into_values().collect();
         report
     }
+}
+
+fn without_prose(spec: &ExperimentSpec) -> ExperimentSpec {
+    ExperimentSpec {
+        question: String::new(),
+        analysis: String::new(),
+        note: None,
+        ..spec.clone()
+    }
+}
+
+/// Groups the series of measurements by their claim and test.
+fn by_test(parts: &[KeyedPart]) -> BTreeMap<(&str, &str), Vec<&KeyedPart>> {
+    let mut tests: BTreeMap<_, Vec<_>> = BTreeMap::new();
+    for part in parts {
+        if let PartName::Measurements((claim, test, ..)) = &part.name {
+            tests.entry((&**claim, &**test)).or_default().push(part);
+        }
+    }
+    tests
+}
+
+fn test_of(row: &Measurement) -> (String, String) {
+    (row.claim.clone(), row.test.clone())
 }
 
 fn series(row: &Measurement) -> MeasurementSeries {
@@ -209,7 +317,7 @@ fn series(row: &Measurement) -> MeasurementSeries {
     (row.claim.clone(), row.test.clone(), row.group.clone(), name)
 }
 
-/// Returns whether a series needs the rows of its target's two ends, which are not kept.
+/// Returns whether a series needs the rows of its target's two ends, which are kept only with the whole test.
 fn reads_target(manifest: &Manifest, (claim, test, ..): &MeasurementSeries) -> bool {
     let claims = manifest.claims.iter().filter(|other| other.id == *claim);
     let mut tests = claims.flat_map(|claim| &claim.tests);
@@ -227,21 +335,26 @@ fn renamed(row: &Measurement, to: &MeasurementSeries) -> Measurement {
     }
 }
 
-fn key(manifest: &Manifest, part: &ReportPart<'_>) -> PartKey {
+fn key(manifest: &Manifest, size: Size, part: &ReportPart<'_>) -> PartKey {
     let cells = part
         .sources
         .iter()
-        .flat_map(|(experiment, points)| cells(manifest, experiment, points));
+        .flat_map(|(experiment, points)| cells(manifest, experiment, size, points));
     let reduction = format!("{} {}", part.reduction, part.maximised.join(" "));
     (reduction, cells.collect())
 }
 
 /// Returns every replicate of some grid points, including pilots.
-fn cells(manifest: &Manifest, experiment: &ExperimentSpec, points: &[Axes]) -> Vec<Cell> {
+fn cells(
+    manifest: &Manifest,
+    experiment: &ExperimentSpec,
+    size: Size,
+    points: &[Axes],
+) -> Vec<Cell> {
     let pilots = manifest
         .tuning(&experiment.name)
-        .map_or(0, |tuning| tuning.pilots(SIZE));
-    let replicates = (0..*experiment.replicates.at(SIZE)).chain(FIRST_PILOT..FIRST_PILOT + pilots);
+        .map_or(0, |tuning| tuning.pilots(size));
+    let replicates = (0..*experiment.replicates.at(size)).chain(FIRST_PILOT..FIRST_PILOT + pilots);
 
     let mut cells = Vec::new();
     for axes in points {

@@ -1,10 +1,11 @@
-//! The evidence that is recorded beside the reports: confirmations, held-out runs and stability tables.
+//! The evidence that is recorded beside the reports: confirmations, held-out runs, other seeds and retired claims.
 //! This module reads it, and decides whether it is current. `maintenance` runs what renews it.
 
 pub(crate) mod confirmation;
 pub(crate) mod held_out;
 pub(crate) mod held_out_files;
 pub(crate) mod on_request;
+pub(crate) mod retired;
 pub(crate) mod stability;
 
 use harness_core::Size;
@@ -14,8 +15,11 @@ use harness_core::manifest::Manifest;
 use crate::records::committed::measurements;
 use crate::workspace::{LoadedPaper, Project};
 
+/// The maximum number of claims that a message names.
+const MAX_CLAIMS: usize = 8;
+
 /// Reads a paper's evidence, and compares it with the full-size report on disk. `whole` also has the experiments that
-/// run only on request. Fails if the table of held-out runs is damaged, since the pages would otherwise lose its results.
+/// run only on request. Fails if a table of held-out runs or retired claims is damaged, since the pages would lose its rows.
 pub(crate) fn read(
     project: &Project,
     paper: &LoadedPaper,
@@ -24,6 +28,7 @@ pub(crate) fn read(
     let mut evidence = Evidence {
         held_out: held_out::read(project, &paper.paper, &paper.manifest)?,
         on_request: on_request::read(project, &paper.manifest, whole),
+        retired: retired::read(project, &paper.manifest).map_err(|error| error.to_string())?,
         ..Evidence::default()
     };
     compare_with_report(project, &paper.manifest, &mut evidence);

@@ -10,7 +10,7 @@ use harness_study_core::StudyPlugin;
 use serde_json::{Value, json};
 
 use crate::records::digest::{digest, legacy_digest, without_controls};
-use crate::records::evidence::confirmation::frozen_digest;
+use crate::records::evidence::confirmation::legacy::frozen_digest;
 use crate::staleness::definition::Definition;
 
 /// Returns one measurement of each kind, in a group that has each kind of axis value.

@@ -11,7 +11,8 @@ use harness_numerics::kernels::{axpy, dot, norm};
 use harness_numerics::random::{standard_normal, uniform, uniform_below};
 use harness_numerics::spectrum::largest_singular_value;
 use kit_linalg::{cholesky, qr};
-use rand::Rng;
+use rand::{Rng, SeedableRng};
+use rand_chacha::ChaCha8Rng;
 use serde::Deserialize;
 
 use crate::problems::losses::Loss;
@@ -24,7 +25,7 @@ pub const SETS: usize = 8;
 pub type Eight = [f64; SETS];
 
 /// The range of the curvatures λᵢ of planted data, around the curvature 1 along ŵ.
-const CURVATURES: [f64; 2] = [0.5, 2.0];
+pub(crate) const CURVATURES: [f64; 2] = [0.5, 2.0];
 /// Larger curvatures spread the support vectors so far that their gradients conflict.
 const CONFLICTING_CURVATURES: [f64; 2] = [4.0, 9.0];
 /// The limit on |ln γ| for planted data, whose margins thus range from about ½ to 2.
@@ -44,12 +45,8 @@ pub enum Kind {
     Gaussian,
     /// Eight points in the plane with ŵ = (½, ½) and α = (0.1, 0.4).
     Asymmetric,
-    /// The published figure's sixteen points, with ŵ = (½, ½) by symmetry.
-    Symmetric,
-    /// Like `Symmetric`, with the second coordinate multiplied by 20.
+    /// Sixteen points like those of Figure 2, with the second coordinate multiplied by 20.
     Stretched,
-    /// Two fixed points in the plane: (1, 4) and (1, −2).
-    Pair,
 }
 
 impl Kind {
@@ -63,7 +60,7 @@ impl Kind {
                 let message = "this experiment needs points of the plane";
                 Err(AxisError::invalid("data", message))
             }
-            Self::Asymmetric | Self::Symmetric | Self::Stretched | Self::Pair => Ok(()),
+            Self::Asymmetric | Self::Stretched => Ok(()),
         }
     }
 }
@@ -203,9 +200,7 @@ impl Sets {
             }
             Kind::Gaussian => gaussian(gaussian_shape.dimension, gaussian_shape.rows, rng),
             Kind::Asymmetric => asymmetric(rng),
-            Kind::Symmetric => symmetric(1.0, rng),
-            Kind::Stretched => symmetric(20.0, rng),
-            Kind::Pair => planar(&[[1.0, 4.0], [1.0, -2.0]]),
+            Kind::Stretched => stretched(rng),
         }
     }
 }
@@ -235,6 +230,12 @@ impl Instance {
             separator,
             replaced,
         })
+    }
+
+    /// Like [`Self::new`] without a modification, for rows that are separable by construction.
+    pub(crate) fn unchanged(rows: Rows) -> Result<Self, CellError> {
+        let unused = &mut ChaCha8Rng::seed_from_u64(0);
+        Self::new(rows, Change::None, unused).map_err(CellError::Bug)
     }
 
     /// Returns the loss L = Σ ℓ(w·xₙ).
@@ -300,7 +301,7 @@ pub(crate) fn normals(count: usize, rng: &mut impl Rng) -> Vec<f64> {
     (0..count).map(|_| standard_normal(rng)).collect()
 }
 
-fn planar(rows: &[[f64; 2]]) -> Rows {
+pub(crate) fn planar(rows: &[[f64; 2]]) -> Rows {
     Rows {
         dimension: 2,
         values: rows.as_flattened().to_vec(),
@@ -423,11 +424,11 @@ pub fn asymmetric(rng: &mut impl Rng) -> Rows {
 
 /// Draws four support vectors, which coincide in pairs once the labels are absorbed, and twelve
 /// points beyond the margin.
-fn symmetric(stretch: f64, rng: &mut impl Rng) -> Rows {
+fn stretched(rng: &mut impl Rng) -> Rows {
     let mut rows = vec![[0.5, 1.5], [0.5, 1.5], [1.5, 0.5], [1.5, 0.5]];
     rows.extend((0..12).map(|_| diagonal([1.2, 3.0], rng)));
     for row in &mut rows {
-        row[1] *= stretch;
+        row[1] *= 20.0;
     }
     planar(&rows)
 }

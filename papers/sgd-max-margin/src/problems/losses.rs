@@ -6,24 +6,29 @@
     reason = "must be inlined into loops that are compiled for wider vectors"
 )]
 
+use std::f64::consts::{FRAC_1_SQRT_2, TAU};
+
 use harness_numerics::elementary::{exp, exp_of_nonpositive, sigmoid, softplus};
 use serde::Deserialize;
 
-/// The losses of the experiments. β is the Lipschitz constant of ℓ′. The tail is exponential with
-/// rate a if −ℓ′(u) ~ e^(−au).
+/// Below this margin, Φ is close to underflow.
+const PROBIT_TAIL: f64 = -30.0;
+
+/// The losses of the experiments. β is the Lipschitz constant of ℓ′. The tail is exponential if
+/// −ℓ′(u) ~ e⁻ᵘ.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Loss {
-    /// ln(1 + e⁻ᵘ): β = ¼, a = 1.
+    /// ln(1 + e⁻ᵘ): β = ¼, an exponential tail.
     #[default]
     Logistic,
-    /// ½ ln(1 + e⁻²ᵘ): β = ½, a = 2.
-    SteepLogistic,
-    /// 1/(1 + eᵘ): β = 1/(6√3), a = 1; not convex.
+    /// −ln Φ(u), for the standard normal distribution function Φ: β = 1, a Gaussian tail.
+    Probit,
+    /// 1/(1 + eᵘ): β = 1/(6√3), an exponential tail. It violates Assumption 2, being flat at −∞.
     Sigmoid,
-    /// e⁻ᵘ for u ≥ 0 and 1 − u + u²/2 otherwise: β = 1, a = 1; its derivative is unbounded.
+    /// e⁻ᵘ for u ≥ 0 and 1 − u + u²/2 otherwise: β = 1, an exponential tail; its derivative is unbounded.
     SmoothExponential,
-    /// e⁻ᵘ: a = 1. It is not globally smooth; β = 1 holds for u ≥ 0.
+    /// e⁻ᵘ: not globally smooth; β = 1 holds for u ≥ 0.
     Exponential,
     /// 1/(1 + u) for u ≥ 0, 1 − u below: β = 2, a polynomial tail.
     PolynomialTail,
@@ -43,7 +48,7 @@ pub(crate) fn positive(u: f64) -> f64 {
 pub(crate) mod pulls {
     use harness_numerics::fused::sigmoid;
 
-    use super::{exp, exp_of_nonpositive, positive};
+    use super::{FRAC_1_SQRT_2, PROBIT_TAIL, TAU, exp, exp_of_nonpositive, positive};
 
     #[inline(always)]
     pub(crate) fn logistic(u: f64) -> f64 {
@@ -51,8 +56,12 @@ pub(crate) mod pulls {
     }
 
     #[inline(always)]
-    pub(crate) fn steep_logistic(u: f64) -> f64 {
-        sigmoid(-2.0 * u)
+    pub(crate) fn probit(u: f64) -> f64 {
+        if u < PROBIT_TAIL {
+            // Laplace's continued fraction.
+            return (1..=8).rfold(-u, |rest, k| -u + f64::from(k) / rest);
+        }
+        2.0 * exp(-0.5 * u * u) / (TAU.sqrt() * libm::erfc(-u * FRAC_1_SQRT_2))
     }
 
     #[inline(always)]
@@ -95,7 +104,7 @@ pub(crate) mod pulls {
 macro_rules! with_pull {
     ($loss:expr, $pull:ident => $body:expr) => {
         $crate::problems::losses::with_pull!($loss, $pull => $body;
-            Logistic logistic, SteepLogistic steep_logistic, Sigmoid of_sigmoid,
+            Logistic logistic, Probit probit, Sigmoid of_sigmoid,
             SmoothExponential smooth_exponential, Exponential exponential,
             PolynomialTail polynomial_tail, GaussianTail gaussian_tail, Squared squared)
     };
@@ -115,7 +124,9 @@ impl Loss {
     pub fn value(self, u: f64) -> f64 {
         match self {
             Self::Logistic => softplus(-u),
-            Self::SteepLogistic => 0.5 * softplus(-2.0 * u),
+            Self::Probit if u < PROBIT_TAIL => 0.5 * u * u + libm::log(TAU.sqrt() * self.pull(u)),
+            Self::Probit if u < 0.0 => -libm::log(0.5 * libm::erfc(-u * FRAC_1_SQRT_2)),
+            Self::Probit => -libm::log1p(-0.5 * libm::erfc(u * FRAC_1_SQRT_2)),
             Self::Sigmoid => sigmoid(-u),
             Self::SmoothExponential => {
                 let below = positive(-u);
@@ -125,7 +136,7 @@ impl Loss {
             Self::PolynomialTail => 1.0 / (1.0 + positive(u)) + positive(-u),
             Self::GaussianTail => {
                 let total = (0.5 * std::f64::consts::PI).sqrt();
-                total * libm::erfc(positive(u) * std::f64::consts::FRAC_1_SQRT_2) + positive(-u)
+                total * libm::erfc(positive(u) * FRAC_1_SQRT_2) + positive(-u)
             }
             Self::Squared => 0.5 * (1.0 - u) * (1.0 - u),
         }
@@ -140,17 +151,8 @@ impl Loss {
     pub fn smoothness(self) -> f64 {
         match self {
             Self::Logistic => 0.25,
-            Self::SteepLogistic => 0.5,
             Self::Sigmoid => 1.0 / (6.0 * 3.0_f64.sqrt()),
             Self::PolynomialTail => 2.0,
-            _ => 1.0,
-        }
-    }
-
-    /// Returns the tail rate a, or 1 if the tail is not exponential.
-    pub const fn tail(self) -> f64 {
-        match self {
-            Self::SteepLogistic => 2.0,
             _ => 1.0,
         }
     }

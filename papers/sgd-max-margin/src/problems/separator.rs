@@ -163,13 +163,13 @@ impl Separator {
             && norm(&remainder) * self.margin <= TOLERANCE
     }
 
-    /// Returns the offset w̃ of the path (ŵ/a) ln E + w̃, for the step size s per sample and the
-    /// tail rate a. It lies in the span of the support vectors and solves a s e^(−a w̃·xₙ) = αₙ.
-    pub fn offset(&self, step: f64, tail: f64) -> Vec<f64> {
+    /// Returns the offset w̃ of the path ŵ ln E + w̃, for the step size s per sample. It lies in the
+    /// span of the support vectors and solves s e^(−w̃·xₙ) = αₙ.
+    pub fn offset(&self, step: f64) -> Vec<f64> {
         let margins: Vec<f64> = self
             .support
             .iter()
-            .map(|(_, alpha)| ln(tail * step / alpha) / tail)
+            .map(|(_, alpha)| ln(step / alpha))
             .collect();
         self.support_basis.shortest_solution(&margins)
     }

@@ -4,7 +4,6 @@ use std::f64::consts::LN_10;
 
 use harness_cell::ranges::{BoundedInt, NonNegative, Positive};
 use harness_cell::{AxisError, CellContext, CellError, CellResult, Experiment, Outcome};
-use harness_numerics::elementary::ln;
 use harness_numerics::kernels::{dot, norm};
 use harness_numerics::statistics::median;
 use serde::Deserialize;
@@ -13,7 +12,7 @@ use crate::experiments::pool::{Measurement, aggregate, typical};
 use crate::problems::data::{Instance, Kind, SETS, Sets};
 use crate::problems::losses::Loss;
 use crate::problems::sampler::Order;
-use crate::problems::theory::{StepUnit, distance};
+use crate::problems::theory::StepUnit;
 use crate::supplementary::directions::{angle, polynomial_limit};
 use crate::supplementary::flow::Flow;
 use crate::supplementary::plane::Plane;
@@ -67,19 +66,14 @@ impl FullBatch {
         set: &Instance,
         limit: &[f64],
         weights: &[f64],
-        steps: u64,
     ) -> Vec<Measurement> {
         let margin = set.separator.margin;
-        let effective = self.step(set) / (1.0 - self.method.momentum());
-        let time = steps as f64 * margin * margin;
         let position = set.place(weights);
         let loss = set.loss(self.loss, weights);
-        let path = set.path(effective, 1.0, ln(steps as f64));
         let validation = self.loss.value(dot(weights, &VALIDATION));
 
         vec![
             typical("loss", loss),
-            typical("step-constant", self.step(set) * time * loss),
             typical("norm", norm(weights)),
             typical("angle", position.angle),
             // The angle to the limit direction of a loss with a polynomial tail.
@@ -87,7 +81,6 @@ impl FullBatch {
             typical("direction-gap", position.direction_gap),
             // The normalised margin as a fraction of the maximum margin.
             typical("margin-share", 1.0 - position.margin_gap / margin),
-            typical("path-error", margin * distance(weights, &path)),
             typical("validation-loss", validation),
         ]
     }
@@ -125,7 +118,7 @@ impl Experiment for FullBatch {
             }
 
             let metrics =
-                aggregate(|set| self.measure(&sets[set], &limits[set], &plane.of(set), done));
+                aggregate(|set| self.measure(&sets[set], &limits[set], &plane.of(set)));
             cell.at(done, &metrics)?;
         }
         Ok(Outcome::Done)

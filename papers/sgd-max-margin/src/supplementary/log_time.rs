@@ -112,7 +112,7 @@ fn measure(
 
     // The theory predicts only the part of the weights in the support vectors' span.
     let mut residual = weights.to_vec();
-    axpy(-1.0, &set.path(step, 1.0, log_epochs), &mut residual);
+    axpy(-1.0, &set.path(step, log_epochs), &mut residual);
     let residual = separator.project(&set.rows, &residual);
 
     // This is the part of the replaced row's margin that comes from outside that span.

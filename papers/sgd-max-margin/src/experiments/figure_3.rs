@@ -1,0 +1,117 @@
+//! Figure 3: the loss and the margin at twelve batch sizes, on 2,048 samples in the plane.
+//!
+//! The caption gives N, the support vectors and the learning rates. We inferred sampling with
+//! replacement and the distribution of the other samples, and that epoch 1 is the start.
+
+use faer::{Col, col};
+use harness_cell::ranges::BoundedInt;
+use harness_cell::{AxisError, CellContext, CellResult, Experiment, Outcome};
+use harness_numerics::elementary::softplus_in_place;
+use harness_numerics::kernels::{matrix_vector, norm};
+use harness_numerics::random::standard_normal;
+use rand::Rng;
+use serde::Deserialize;
+
+use crate::experiments::stochastic::Scaling;
+use crate::extremes::min_or_nan;
+use crate::fast;
+use crate::method::adapter::{Plain, entries};
+use crate::problems::data::{Instance, planar};
+use crate::problems::losses::Loss;
+use crate::problems::sampler::{Order, Sampler};
+use crate::problems::separator::Rows;
+use crate::problems::theory::{Schedule, printed_limit};
+
+const SAMPLES: usize = 2048;
+const SUPPORT: [[f64; 2]; 4] = [[0.5, 1.5], [0.5, 1.5], [1.5, 0.5], [1.5, 0.5]];
+/// Two samples on the cloud's edge, which determine the margin gap. We fitted them to panels C and E.
+const EDGE: [[f64; 2]; 2] = [[0.67, 6.07], [0.11, 4.18]];
+
+/// The initial weights.
+#[derive(Clone, Copy, Debug, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+enum Initial {
+    /// Our estimate of the one draw that all published curves share.
+    Fitted,
+    /// A standard normal vector, as the caption says.
+    Normal,
+}
+
+#[derive(Clone, Copy, Debug, Deserialize)]
+#[serde(deny_unknown_fields, rename_all = "kebab-case")]
+pub(crate) struct Figure3 {
+    batch: BoundedInt<1, { SAMPLES as u64 }>,
+    scaling: Scaling,
+    initial: Initial,
+    #[serde(default)]
+    schedule: Schedule,
+    /// Whether the optimised form takes the steps, for benchmarks.
+    #[serde(default)]
+    optimised: bool,
+}
+
+impl Experiment for Figure3 {
+    fn validate(&self) -> Result<(), AxisError> {
+        if !SAMPLES.is_multiple_of(self.batch.size()) {
+            return Err(AxisError::invalid("batch", "must divide the 2,048 samples"));
+        }
+        Ok(())
+    }
+
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
+        let set = Instance::unchanged(cloud(&mut cell.stream("instance")?))?;
+        let batch = self.batch.size();
+        let plain = Plain::new(&set.rows, Loss::Logistic, batch);
+        let mut sampler = Sampler::new(Order::WithReplacement, SAMPLES, batch, cell.stream("order")?);
+        let first_step = printed_limit(&set, Loss::Logistic) / self.scaling.shrink(batch);
+        let rng = &mut cell.stream("start")?;
+        let mut w = match self.initial {
+            Initial::Fitted => col![1.25, -0.52],
+            Initial::Normal => Col::from_fn(2, |_| standard_normal(rng)),
+        };
+
+        for epoch in 1..=cell.last_step() {
+            cell.check_stop()?;
+            if epoch > 1 {
+                let (step, order) = (self.schedule.step(first_step, epoch - 2), sampler.next_epoch());
+                w = if self.optimised {
+                    let mut weights = entries(&w);
+                    fast::epoch::epoch(&set.rows, Loss::Logistic, step, batch, order, &mut weights);
+                    weights.into_iter().collect()
+                } else {
+                    plain.steps(batch as f64 * step, order, w)
+                };
+            }
+            if cell.checkpoints().contains(&epoch) {
+                cell.at(epoch, &measure(&set, &entries(&w)))?;
+            }
+        }
+        Ok(Outcome::Done)
+    }
+}
+
+/// Draws the products y·x. Panel A resembles a Gaussian with the mean (4, 4), the variances 1.5 and
+/// the covariance −0.5, cut off at the margin and at the two samples on its edge.
+fn cloud(rng: &mut impl Rng) -> Rows {
+    let mut rows = [&SUPPORT[..], &EDGE].concat();
+    while rows.len() < SAMPLES {
+        let along = 4.0 + standard_normal(rng) * 0.5_f64.sqrt();
+        let across = standard_normal(rng);
+        let [a, b] = [along + across, along - across];
+        if a + b > 2.0 && a > 0.2 && b < 3.8 + 3.4 * a {
+            rows.push([a, b]);
+        }
+    }
+    planar(&rows)
+}
+
+fn measure(set: &Instance, w: &[f64]) -> [(&'static str, f64); 2] {
+    let mut values = vec![0.0; SAMPLES];
+    matrix_vector(&set.rows.values, w, &mut values);
+    let margin = values.iter().copied().fold(f64::INFINITY, min_or_nan) / norm(w);
+    for value in &mut values {
+        *value = -*value;
+    }
+    softplus_in_place(&mut values);
+    [("loss", values.iter().sum()), ("margin-gap", set.separator.margin - margin)]
+}

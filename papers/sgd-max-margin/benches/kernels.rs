@@ -48,9 +48,9 @@ fn steps(criterion: &mut Criterion) {
         });
     }
     let sets = sets(2, 16);
-    let mut plane = Plane::new(&sets, [1e-3; SETS], 0.0, Some(1e-8));
+    let mut plane = Plane::new(&sets, [1e-3; SETS]);
     group.throughput(Throughput::Elements(480 * SETS as u64));
-    group.bench_function("eight sets in the plane, N=16/ADAM", |bencher| {
+    group.bench_function("eight sets in the plane, N=16/full-batch", |bencher| {
         bencher.iter(|| plane.advance(Loss::Logistic, 30));
     });
     group.finish();
@@ -79,10 +79,15 @@ fn forms(criterion: &mut Criterion) {
     group.finish();
 }
 
-/// Shortened cells of the experiments that take most of the quick run.
+/// Shortened cells of the experiments behind the paper's figures, and of those that take most of the quick run.
 fn cells(criterion: &mut Criterion) {
     let keep_setups = true;
     for cell in [
+        "figure-2 method=sgd epochs=2000",
+        "figure-2 method=momentum epochs=2000",
+        "figure-3 batch=1 epochs=5",
+        "figure-3-optimised epochs=49",
+        "figure-4 dimension=10 epochs=2000",
         "real-data sampler=with-replacement epochs=2000",
         "divided-steps data=digits epochs=200",
         "network epochs=100",

@@ -34,7 +34,8 @@ impl Experiment for Equation4 {
         let set = Instance::unchanged(planar(&[[c, 4.0 * c], [c, -2.0 * c]]))?;
         let plain = Plain::new(&set.rows, self.loss, batch);
         let mut sampler = Sampler::new(order, 2, batch, cell.stream("order")?);
-        let eta = batch as f64 * *self.step_factor * self.step_unit.step(&set, self.loss, order, batch);
+        let eta =
+            batch as f64 * *self.step_factor * self.step_unit.step(&set, self.loss, order, batch);
 
         let mut w = Col::<f64>::zeros(2);
         for epoch in 1..=cell.last_step() {

@@ -55,7 +55,10 @@ impl Experiment for Figure2 {
         let mut path = Vec::new();
         for epoch in 1..=cell.last_step() {
             cell.check_stop()?;
-            let (eta, order) = (self.schedule.step(first_eta, epoch - 1), sampler.next_epoch());
+            let (eta, order) = (
+                self.schedule.step(first_eta, epoch - 1),
+                sampler.next_epoch(),
+            );
             match self.method {
                 Method::Sgd => w = plain.steps(eta, order, w),
                 Method::Momentum => {
@@ -77,7 +80,10 @@ impl Experiment for Figure2 {
             let place = set.place(&entries(w));
             let metrics = [
                 ("normalised-norm", norm(w) / last_norm),
-                ("mean-loss", set.loss(self.loss, &entries(w)) / SAMPLES.len() as f64),
+                (
+                    "mean-loss",
+                    set.loss(self.loss, &entries(w)) / SAMPLES.len() as f64,
+                ),
                 ("angle-gap", place.cosine_gap),
                 ("margin-gap", place.margin_gap),
                 ("log-epochs", libm::log(*epoch as f64)),

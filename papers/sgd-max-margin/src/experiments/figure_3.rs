@@ -62,7 +62,12 @@ impl Experiment for Figure3 {
         let set = Instance::unchanged(cloud(&mut cell.stream("instance")?))?;
         let batch = self.batch.size();
         let plain = Plain::new(&set.rows, Loss::Logistic, batch);
-        let mut sampler = Sampler::new(Order::WithReplacement, SAMPLES, batch, cell.stream("order")?);
+        let mut sampler = Sampler::new(
+            Order::WithReplacement,
+            SAMPLES,
+            batch,
+            cell.stream("order")?,
+        );
         let first_step = printed_limit(&set, Loss::Logistic) / self.scaling.shrink(batch);
         let rng = &mut cell.stream("start")?;
         let mut w = match self.initial {
@@ -73,7 +78,10 @@ impl Experiment for Figure3 {
         for epoch in 1..=cell.last_step() {
             cell.check_stop()?;
             if epoch > 1 {
-                let (step, order) = (self.schedule.step(first_step, epoch - 2), sampler.next_epoch());
+                let (step, order) = (
+                    self.schedule.step(first_step, epoch - 2),
+                    sampler.next_epoch(),
+                );
                 w = if self.optimised {
                     let mut weights = entries(&w);
                     fast::epoch::epoch(&set.rows, Loss::Logistic, step, batch, order, &mut weights);
@@ -113,5 +121,8 @@ fn measure(set: &Instance, w: &[f64]) -> [(&'static str, f64); 2] {
         *value = -*value;
     }
     softplus_in_place(&mut values);
-    [("loss", values.iter().sum()), ("margin-gap", set.separator.margin - margin)]
+    [
+        ("loss", values.iter().sum()),
+        ("margin-gap", set.separator.margin - margin),
+    ]
 }

@@ -28,9 +28,18 @@ pub(crate) struct Figure4 {
 impl Experiment for Figure4 {
     fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let d = self.dimension.size();
-        let set = Instance::unchanged(planted([d, d, SAMPLES], CURVATURES, &mut cell.stream("instance")?))?;
+        let set = Instance::unchanged(planted(
+            [d, d, SAMPLES],
+            CURVATURES,
+            &mut cell.stream("instance")?,
+        ))?;
         let plain = Plain::new(&set.rows, self.loss, BATCH);
-        let mut sampler = Sampler::new(Order::WithReplacement, SAMPLES, BATCH, cell.stream("order")?);
+        let mut sampler = Sampler::new(
+            Order::WithReplacement,
+            SAMPLES,
+            BATCH,
+            cell.stream("order")?,
+        );
         let eta = BATCH as f64 / (set.sigma * set.sigma);
 
         cell.run_steps(

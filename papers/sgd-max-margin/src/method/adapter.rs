@@ -20,7 +20,12 @@ impl Plain {
         // The rows are y·x, so any labels give the same run. Mixed ones expose a forgotten y.
         let y = Col::from_fn(rows.count(), |i| [1.0, -1.0][i % 2]);
         let x = Mat::from_fn(rows.count(), rows.dimension, |i, j| y[i] * rows.row(i)[j]);
-        Self { x, y, loss, batch_size }
+        Self {
+            x,
+            y,
+            loss,
+            batch_size,
+        }
     }
 
     /// Takes a step from w on each batch in `order`, with the learning rate η.
@@ -29,7 +34,15 @@ impl Plain {
             Loss::Logistic => logistic_derivative(margin),
             other => -other.pull(margin),
         };
-        train_epoch(&self.x, &self.y, derivative, eta, self.batch_size, &indices(order), w)
+        train_epoch(
+            &self.x,
+            &self.y,
+            derivative,
+            eta,
+            self.batch_size,
+            &indices(order),
+            w,
+        )
     }
 }
 
@@ -55,7 +68,14 @@ pub(crate) fn train_plain(
     // `train` starts at 0, so a run from any other point calls its loop's body.
     entries(&if w.iter().all(|&entry| entry == 0.0) {
         let draw_epoch = || indices(sampler.next_epoch());
-        train(&plain.x, &plain.y, eta, plain.batch_size, epochs, draw_epoch)
+        train(
+            &plain.x,
+            &plain.y,
+            eta,
+            plain.batch_size,
+            epochs,
+            draw_epoch,
+        )
     } else {
         let start = w.iter().copied().collect();
         (0..epochs).fold(start, |w, _| plain.steps(eta, sampler.next_epoch(), w))

@@ -45,8 +45,6 @@ pub enum Kind {
     Gaussian,
     /// Eight points in the plane with ŵ = (½, ½) and α = (0.1, 0.4).
     Asymmetric,
-    /// Sixteen points like those of Figure 2, with the second coordinate multiplied by 20.
-    Stretched,
 }
 
 impl Kind {
@@ -60,7 +58,7 @@ impl Kind {
                 let message = "this experiment needs points of the plane";
                 Err(AxisError::invalid("data", message))
             }
-            Self::Asymmetric | Self::Stretched => Ok(()),
+            Self::Asymmetric => Ok(()),
         }
     }
 }
@@ -79,8 +77,6 @@ pub enum Change {
     /// Uses a row on the margin, outside the span of the support vectors and with multiplier 0. The
     /// paper's "almost all datasets" excludes this case.
     Touching,
-    /// Uses twice the `Touching` row.
-    TouchingDoubled,
     /// Appends the negatives of the support vectors, so that the loss has a minimum.
     Opposed,
 }
@@ -121,7 +117,7 @@ impl Shared for Sets {
         let sized = self.data.check_planar().is_err();
         let planted = sized && self.data != Kind::Gaussian;
         let invalid = |axis: &str, reason: &str| Err(AxisError::invalid(axis, reason));
-        let touches = matches!(self.change, Change::Touching | Change::TouchingDoubled);
+        let touches = self.change == Change::Touching;
 
         match (self.dimension, self.rows) {
             _ if touches && self.data != Kind::PlantedPart => invalid(
@@ -200,7 +196,6 @@ impl Sets {
             }
             Kind::Gaussian => gaussian(gaussian_shape.dimension, gaussian_shape.rows, rng),
             Kind::Asymmetric => asymmetric(rng),
-            Kind::Stretched => stretched(rng),
         }
     }
 }
@@ -263,8 +258,7 @@ impl Change {
                     .fold((0, 0.0), |a, b| if b.1 > a.1 { *b } else { a });
                 negative(rows.row(heaviest))
             }
-            Self::Touching => touching_row(1.0, rows, separator, rng),
-            Self::TouchingDoubled => touching_row(2.0, rows, separator, rng),
+            Self::Touching => touching_row(rows, separator, rng),
         };
 
         rows.values[replaced * rows.dimension..][..rows.dimension].copy_from_slice(&replacement);
@@ -275,8 +269,8 @@ fn negative(row: &[f64]) -> Vec<f64> {
     row.iter().map(|x| -x).collect()
 }
 
-/// Draws `factor` · (γ²ŵ + z), where z is orthogonal to the support vectors and has a norm of ½ to 3/2.
-fn touching_row(factor: f64, rows: &Rows, separator: &Separator, rng: &mut impl Rng) -> Vec<f64> {
+/// Draws γ²ŵ + z, where z is orthogonal to the support vectors and has a norm of ½ to 3/2.
+fn touching_row(rows: &Rows, separator: &Separator, rng: &mut impl Rng) -> Vec<f64> {
     let mut z = normals(rows.dimension, rng);
     let within_span = separator.project(rows, &z);
     axpy(-1.0, &within_span, &mut z);
@@ -287,7 +281,7 @@ fn touching_row(factor: f64, rows: &Rows, separator: &Separator, rng: &mut impl 
         .weights
         .iter()
         .zip(&z)
-        .map(|(w, z)| factor * (w * gamma * gamma + scale * z))
+        .map(|(w, z)| w * gamma * gamma + scale * z)
         .collect()
 }
 
@@ -419,16 +413,5 @@ fn diagonal(u: [f64; 2], rng: &mut impl Rng) -> [f64; 2] {
 pub fn asymmetric(rng: &mut impl Rng) -> Rows {
     let mut rows = vec![[-1.0, 3.0], [1.5, 0.5]];
     rows.extend((0..6).map(|_| diagonal([2.0, 2.5], rng)));
-    planar(&rows)
-}
-
-/// Draws four support vectors, which coincide in pairs once the labels are absorbed, and twelve
-/// points beyond the margin.
-fn stretched(rng: &mut impl Rng) -> Rows {
-    let mut rows = vec![[0.5, 1.5], [0.5, 1.5], [1.5, 0.5], [1.5, 0.5]];
-    rows.extend((0..12).map(|_| diagonal([1.2, 3.0], rng)));
-    for row in &mut rows {
-        row[1] *= 20.0;
-    }
     planar(&rows)
 }

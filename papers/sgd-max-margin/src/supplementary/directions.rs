@@ -5,7 +5,7 @@ use harness_numerics::newton::Smooth;
 
 use crate::problems::data::Instance;
 use crate::problems::separator::Rows;
-use crate::supplementary::flow::converged_minimiser;
+use crate::supplementary::minimum::converged_minimiser;
 
 /// Returns the angle between two vectors in the plane.
 pub fn angle(a: &[f64], b: &[f64]) -> f64 {

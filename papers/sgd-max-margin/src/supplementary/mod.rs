@@ -2,10 +2,8 @@
 
 pub(crate) mod convnet;
 pub mod directions;
-pub mod flow;
 pub(crate) mod full_batch;
-pub mod inequalities;
-pub(crate) mod log_time;
+mod minimum;
 pub(crate) mod network;
 pub(crate) mod noise_floor;
 pub mod plane;

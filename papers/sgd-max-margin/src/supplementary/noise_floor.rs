@@ -10,7 +10,7 @@ use crate::problems::data::{Change, Kind, SETS, Sets};
 use crate::problems::losses::Loss;
 use crate::problems::sampler::{Order, Sampler};
 use crate::problems::separator::{Rows, separate};
-use crate::supplementary::flow::{Proximal, converged_minimiser};
+use crate::supplementary::minimum::{LogisticLoss, converged_minimiser};
 
 /// Runs single-sample SGD with replacement on eight datasets.
 #[derive(Clone, Copy, Debug, Deserialize)]
@@ -41,7 +41,7 @@ fn predict(rows: &Rows, step: f64) -> Result<Prediction, CellError> {
     }
 
     let origin = vec![0.0; rows.dimension];
-    let Some(minimiser) = converged_minimiser(&mut Proximal::loss(rows), origin) else {
+    let Some(minimiser) = converged_minimiser(&mut LogisticLoss(rows), origin) else {
         let message = "Newton's method found no minimum of the loss on non-separable data";
         return Err(CellError::Bug(message.to_owned()));
     };
@@ -70,10 +70,6 @@ impl Experiment for NoiseFloor {
             let message =
                 "with one contradicting row the loss need not have a minimum; use `opposed`";
             return Err(AxisError::invalid("change", message));
-        }
-        if (self.data, self.change) == (Kind::Stretched, Change::Opposed) {
-            let message = "these data have one support vector, so opposing it leaves the loss without a minimum";
-            return Err(AxisError::invalid("data", message));
         }
         Ok(())
     }

@@ -3,7 +3,6 @@ use sgd_max_margin::fast::descent::Descent;
 use sgd_max_margin::problems::data::SETS;
 use sgd_max_margin::problems::losses::Loss;
 use sgd_max_margin::problems::sampler::{Order, Sampler};
-use sgd_max_margin::supplementary::inequalities::Inequality;
 use sgd_max_margin::supplementary::plane::Plane;
 use sgd_max_margin::supplementary::relu_network::{Network, UNITS, images};
 
@@ -30,8 +29,8 @@ fn pulls_are_the_slopes_of_the_losses() {
         );
         assert!(loss.pull(f64::NAN).is_nan(), "{loss:?}");
     }
-    for loss in &LOSSES[..5] {
-        let pull = loss.pull(30.0) * libm::exp(30.0 * loss.tail());
+    for loss in &LOSSES[..4] {
+        let pull = loss.pull(30.0) * libm::exp(30.0);
         assert!(close(pull, 1.0, 1e-10), "{loss:?}");
     }
 }
@@ -115,8 +114,8 @@ fn known_paths_on_the_fixed_instance() {
         };
         compare(after, known);
     }
-    let plane = |step, momentum, epsilon, loss, known| {
-        let mut plane = Plane::new(&sets, [step; SETS], momentum, epsilon);
+    let plane = |loss, known| {
+        let mut plane = Plane::new(&sets, [0.05; SETS]);
         let after = |steps| {
             plane.advance(loss, steps);
             plane.of(5)
@@ -129,46 +128,14 @@ fn known_paths_on_the_fixed_instance() {
         [2.336_507_784_02, 2.871_089_520_11],
         [4.579_188_194_69, 5.133_393_498_34],
     ];
-    plane(0.05, 0.0, None, Loss::Exponential, exponential);
+    plane(Loss::Exponential, exponential);
     let polynomial = [
         [0.7, 0.85],
         [0.978_137_533_017, 1.233_426_507_51],
         [4.492_084_329_22, 5.919_092_880_9],
         [21.791_098_304_8, 28.713_865_459_6],
     ];
-    plane(0.05, 0.0, None, Loss::PolynomialTail, polynomial);
-    let momentum = [
-        [0.035, 0.0425],
-        [0.835_193_191_58, 1.046_602_370_8],
-        [2.404_269_377_63, 2.943_724_377_65],
-        [4.579_988_160_44, 5.134_330_125_8],
-    ];
-    plane(0.005, 0.9, None, Loss::Logistic, momentum);
-    let adam = [
-        [0.000_999_999_998_571, 0.000_999_999_998_824],
-        [0.009_992_767_048_07, 0.009_993_409_739_24],
-        [0.592_411_960_929, 0.640_121_452_425],
-        [11.551_763_414_8, 12.100_651_628_8],
-    ];
-    plane(1e-3, 0.0, Some(1e-8), Loss::Logistic, adam);
-}
-
-#[test]
-fn inequalities_at_one_point() {
-    let order: [u32; 8] = std::array::from_fn(|row| row as u32);
-    let descent = |it: Inequality, step| it.descent(&fixed(), step, &order, &[0.3, -0.2]);
-    let [before, after, claimed] = descent(Inequality::WithReplacement, 0.003);
-    assert!(close(before, 5.315_993_526_442_934, 1e-14));
-    assert!(close(after, 5.276_629_598_558_937, 1e-14));
-    assert!(close(before - claimed, 5.315_712_290_798_148, 1e-11));
-    let [before, after, claimed] = descent(Inequality::WithoutReplacement, 0.0003);
-    // ‖∇L‖² = 105.3145…, of which the proof keeps a fraction.
-    let gradient = 5.842_523_608_467_26_f64 * 5.842_523_608_467_26
-        + 8.436_793_552_958_63 * 8.436_793_552_958_63;
-    let (sigma, margin) = (8.080_925_669_7_f64, std::f64::consts::SQRT_2);
-    let lost = 0.5 * sigma * sigma * sigma * 0.0003 / margin * (8.0 + sigma / margin);
-    assert!(close(claimed, 0.0003 * (1.0 - lost) * gradient, 1e-8));
-    assert!(before - after > claimed);
+    plane(Loss::PolynomialTail, polynomial);
 }
 
 /// A batch moves the network along the differences of its loss.

@@ -8,7 +8,6 @@ use sgd_max_margin::problems::sampler::Order;
 use sgd_max_margin::problems::separator::{NoSeparator, Rows, nonnegative_least_squares, separate};
 use sgd_max_margin::problems::theory::{distance, limit};
 use sgd_max_margin::supplementary::directions::{angle, polynomial_limit};
-use sgd_max_margin::supplementary::flow::Flow;
 
 use crate::{close, fixed, seeded_rng, vectors_close};
 
@@ -20,23 +19,18 @@ fn fixed_instance() {
     let multipliers: Vec<f64> = separator.support.iter().map(|(_, alpha)| *alpha).collect();
     assert!(vectors_close(&multipliers, &[0.1, 0.4], 1e-13));
     assert!(close(set.sigma, 8.080_925_669_7, 1e-9));
-    let offset = separator.offset(0.05, 1.0);
+    let offset = separator.offset(0.05);
     assert!(vectors_close(
         &offset,
         &[-1.178_350_206_95, -0.623_832_462_50],
         1e-10
     ));
-    let path = set.path(0.05, 1.0, libm::log(1e5));
+    let path = set.path(0.05, libm::log(1e5));
     assert!(vectors_close(
         &path,
         &[4.578_112_525_6, 5.132_630_270_0],
         1e-10
     ));
-    // A tail twice as steep: half of ŵ, and 2s e^(−2w̃·x) = α.
-    let steep = separator.offset(0.05, 2.0);
-    let (row, alpha) = separator.support[1];
-    let pull = 0.1 * libm::exp(-2.0 * dot(set.rows.row(row), &steep));
-    assert!(close(pull, alpha, 1e-12));
     for (order, known) in [
         (Order::FullBatch, 0.122_508_935),
         (Order::WithReplacement, 0.003_752_109_76),
@@ -179,29 +173,5 @@ fn nonnegative_least_squares_is_optimal() {
     for (column, value) in columns.iter().zip(&solution) {
         let gradient = dot(column, &rest);
         assert!(*value >= 0.0 && gradient < 1e-12 && (*value <= 0.0 || gradient > -1e-12));
-    }
-}
-
-/// On x = (1, 0) the flow of the logistic loss has e^w + w = sE + 1 exactly; the implicit Euler
-/// method is of first order in its width, and exact on the line to which the flow tends.
-#[test]
-fn the_flow_has_known_solutions() {
-    let one = Rows {
-        dimension: 2,
-        values: vec![1.0, 0.0],
-    };
-    // 0.3 · 10 + 1 = e^w + w.
-    let start = vec![1.073_728_937_6, 0.0];
-    assert!((libm::exp(start[0]) + start[0] - 4.0).abs() < 1e-8);
-    let mut flow = Flow::new(&one, 0.3, 10.0, start);
-    flow.advance_to(20.0).expect("it ends");
-    let w = flow.weights[0];
-    assert!(close(libm::exp(w) + w, 0.3 * libm::exp(20.0) + 1.0, 0.01));
-    let set = fixed();
-    let mut flow = Flow::new(&set.rows, 0.05, 1e5, set.path(0.05, 1.0, libm::log(1e5)));
-    for log_epochs in [100.0, 2000.0] {
-        flow.advance_to(log_epochs).expect("it ends");
-        let away = distance(&flow.weights, &set.path(0.05, 1.0, log_epochs));
-        assert!(away < 1e-4, "{log_epochs}: {away}");
     }
 }

@@ -97,7 +97,7 @@ fn gradient_descent_in_the_plane_agrees() {
     let sets: Vec<Instance> = (0..SETS).map(draw).collect();
     let order: Vec<u32> = (0..8).collect();
     for loss in LOSSES {
-        let mut plane = Plane::new(&sets, [0.01; SETS], 0.0, None);
+        let mut plane = Plane::new(&sets, [0.01; SETS]);
         plane.advance(loss, 50);
         for (index, set) in sets.iter().enumerate() {
             let mut expected = [0.0; 2];

@@ -24,8 +24,8 @@ fn published_points() -> Instance {
 }
 
 /// Returns the weights after full-batch steps from the origin on the summed logistic loss.
-fn train(set: &Instance, step: f64, momentum: f64, epsilon: Option<f64>, steps: u64) -> Vec<f64> {
-    let mut plane = Plane::new(&vec![set.clone(); SETS], [step; SETS], momentum, epsilon);
+fn train(set: &Instance, step: f64, steps: u64) -> Vec<f64> {
+    let mut plane = Plane::new(&vec![set.clone(); SETS], [step; SETS]);
     plane.advance(Loss::Logistic, steps);
     plane.of(0)
 }
@@ -41,7 +41,7 @@ fn gradient_descent_follows_the_published_loss_curve() {
         (100_000, 3.8e-5, 0.02),
         (2_000_000, 1.93e-6, 0.02),
     ] {
-        let weights = train(&set, 1.0 / (set.sigma * set.sigma), 0.0, None, steps);
+        let weights = train(&set, 1.0 / (set.sigma * set.sigma), steps);
         let margins = set.rows.margins(&weights).into_iter();
         let mean = margins.map(|u| Loss::Logistic.value(u)).sum::<f64>() / 16.0;
         assert!(
@@ -51,24 +51,19 @@ fn gradient_descent_follows_the_published_loss_curve() {
     }
 }
 
-/// 200 steps of PyTorch 2.13 in double precision: `SGD(lr=1/σ²)` with momentum 0 and 0.9, and
-/// `Adam(lr=0.01)`.
+/// 200 steps of PyTorch 2.13 in double precision: `SGD(lr=1/σ²)`.
 #[test]
-fn full_batch_optimisers_match_pytorch() {
+fn gradient_descent_matches_pytorch() {
     let set = published_points();
     // NumPy's σ, because ours is rounded to be the same on every processor.
     let sigma = 11.073_763_202_209_555;
     assert!(close(set.sigma, sigma, 1e-8));
     let step = 1.0 / (sigma * sigma);
-    let agree = |ours: Vec<f64>, theirs: [f64; 2]| {
-        assert!(vectors_close(&ours, &theirs, 1e-12), "{ours:?}");
-    };
-    let plain = [1.595_626_652_355_556, 1.448_237_351_262_369];
-    agree(train(&set, step, 0.0, None, 200), plain);
-    let momentum = [3.549_928_322_209_056, 3.087_574_327_331_875];
-    agree(train(&set, step, 0.9, None, 200), momentum);
-    let adam = [0.939_227_268_763_424, 0.952_485_060_865_92];
-    agree(train(&set, 0.01, 0.0, Some(1e-8), 200), adam);
+    let (ours, theirs) = (
+        train(&set, step, 200),
+        [1.595_626_652_355_556, 1.448_237_351_262_369],
+    );
+    assert!(vectors_close(&ours, &theirs, 1e-12), "{ours:?}");
 }
 
 fn six_rows() -> Rows {

@@ -144,43 +144,15 @@ fn gaussian_data_have_random_shapes_and_standard_normal_entries() {
 
 #[test]
 fn planar_data_have_fixed_support_vectors_and_random_other_rows() {
-    let symmetric = [0.5, 1.5, 0.5, 1.5, 1.5, 0.5, 1.5, 0.5];
-    for (data, support, count, low, high) in [
-        ("asymmetric", &[-1.0, 3.0, 1.5, 0.5][..], 8, 2.0, 2.5),
-        ("symmetric", &symmetric[..], 16, 1.2, 3.0),
-    ] {
-        let mut others = Vec::new();
-        for set in sample(&format!("data={data}")) {
-            assert_eq!(set.rows.count(), count);
-            others.extend_from_slice(
-                set.rows
-                    .values
-                    .strip_prefix(support)
-                    .expect("the support vectors"),
-            );
-        }
-        assert_fills(
-            others.chunks(2).map(|x| dot(x, &[0.5, 0.5])).collect(),
-            low,
-            high,
-        );
-        assert_fills(
-            others.chunks(2).map(|x| dot(x, &[-0.5, 0.5])).collect(),
-            -0.5,
-            0.5,
-        );
+    let mut others = Vec::new();
+    for set in sample("data=asymmetric") {
+        assert_eq!(set.rows.count(), 8);
+        let rest = set.rows.values.strip_prefix(&[-1.0, 3.0, 1.5, 0.5]);
+        others.extend_from_slice(rest.expect("the support vectors"));
     }
-
-    let stretched: Vec<f64> = datasets("data=symmetric", 0)[0]
-        .rows
-        .each()
-        .flat_map(|x| [x[0], 20.0 * x[1]])
-        .collect();
-    assert_eq!(datasets("data=stretched", 0)[0].rows.values, stretched);
-    assert_eq!(
-        datasets("data=pair", 0)[0].rows.values,
-        [1.0, 4.0, 1.0, -2.0]
-    );
+    let along = |direction| others.chunks(2).map(|x| dot(x, direction)).collect();
+    assert_fills(along(&[0.5, 0.5]), 2.0, 2.5);
+    assert_fills(along(&[-0.5, 0.5]), -0.5, 0.5);
 }
 
 fn furthest_row(set: &Instance) -> usize {
@@ -209,7 +181,7 @@ fn inseparable_data_contain_negated_support_vectors() {
 
 #[test]
 fn a_touching_row_is_on_the_margin_and_outside_the_span_of_the_support() {
-    let [original, touching, doubled] = ["none", "touching", "touching-doubled"].map(|change| {
+    let [original, touching] = ["none", "touching"].map(|change| {
         sample(&format!(
             "data=planted-part dimension=4 rows=6 change={change}"
         ))
@@ -218,7 +190,6 @@ fn a_touching_row_is_on_the_margin_and_outside_the_span_of_the_support() {
     for (index, set) in original.iter().enumerate() {
         let replaced = furthest_row(set);
         let x = touching[index].rows.row(replaced);
-        assert!(distance(doubled[index].rows.row(replaced), &add(x, 1.0, x)) < 1e-12);
 
         let w_hat = &set.separator.weights;
         let offset = add(x, -1.0 / dot(w_hat, w_hat), w_hat);

@@ -1,7 +1,8 @@
 //! Recomputes the metrics of small cells from their definitions, without the code that measures them.
 
 mod datasets;
-mod illustrations;
+mod demo;
+mod figures;
 mod naive;
 mod real_data;
 mod sampling;
@@ -14,7 +15,7 @@ use rand_chacha::ChaCha8Rng;
 use sgd_max_margin::PAPER;
 use sgd_max_margin::problems::data::{Instance, Sets};
 
-/// Runs a cell such as `"picture data=pair shown=weights"`.
+/// Runs a cell such as `"figure-2 method=sgd"`.
 fn run(cell: &str, checkpoints: &[u64], data: Option<&Dataset>) -> Metrics {
     let mut cells = Cells::new(&PAPER).with_tolerance(1e-7, 1e-10);
     if let Some(data) = data {

@@ -63,8 +63,8 @@ pub(super) fn direction_gap(set: &Instance, w: &[f64]) -> f64 {
     distance(&with_norm(1.0, w), &with_norm(1.0, &set.separator.weights))
 }
 
-/// Returns the w in the span of the support vectors with a s E exp(−a w·xₙ) = αₙ on each of them.
-pub(super) fn predicted_weights(set: &Instance, a: f64, s: f64, epochs: f64) -> Vec<f64> {
+/// Returns the w in the span of the support vectors with s E exp(−w·xₙ) = αₙ on each of them.
+pub(super) fn predicted_weights(set: &Instance, s: f64, epochs: f64) -> Vec<f64> {
     let support = &set.separator.support;
     let mut gram = Vec::new();
     let mut coefficients = Vec::new();
@@ -74,7 +74,7 @@ pub(super) fn predicted_weights(set: &Instance, a: f64, s: f64, epochs: f64) -> 
                 .iter()
                 .map(|&(m, _)| dot(set.rows.row(n), set.rows.row(m))),
         );
-        coefficients.push(libm::log(a * s * epochs / alpha) / a);
+        coefficients.push(libm::log(s * epochs / alpha));
     }
     solve_square(&mut gram, &mut coefficients);
 

@@ -155,30 +155,6 @@ fn wine_is_standardised_and_has_an_intercept() {
 }
 
 #[test]
-fn the_plain_form_records_the_mean_loss_and_the_margin() {
-    let data = dataset("iris");
-    let set = instance(&standardised_rows(&data, false));
-    let checkpoints = [1, 2, 7];
-    let cell = "two-rates data=iris step-factor=3";
-    let run = run(cell, &checkpoints, Some(&data));
-
-    let eta = 3.0 * practical_step(&set, Loss::Logistic);
-    let mut sampler = Sampler::new(Order::WithReplacement, 150, 1, stream("order"));
-    let mut w = vec![0.0; 4];
-    let mut losses = Vec::new();
-    for t in 1..=7 {
-        w = epoch(&set, Loss::Logistic, eta, 1, sampler.next_epoch(), &w);
-        let loss = total_loss(&set, Loss::Logistic, &w) / 150.0;
-        losses.push(loss);
-        if checkpoints.contains(&t) {
-            run.assert_at(t, "mean-loss", loss);
-            run.assert_at(t, "margin-share", relative_margin(&set, &w));
-        }
-    }
-    run.assert("loss-ratio", losses[0] / losses[6]);
-}
-
-#[test]
 fn a_run_that_misclassifies_a_row_has_no_separating_margin() {
     // One step of gradient descent leaves some wines on the wrong side.
     let data = dataset("wine");

@@ -41,7 +41,9 @@ impl Settings {
         let unit = match self.step_unit.as_str() {
             "limit" => step_limit(set, self.loss, self.sampler, self.batch),
             "practical" => practical_step(set, self.loss),
-            "inverse-sigma" => 1.0 / set.sigma,
+            "printed" => {
+                step_limit(set, self.loss, Order::WithReplacement, 1) * set.sigma * set.sigma
+            }
             _ => 1.0,
         };
         let divisor = if self.scaling == "fixed" { batch } else { 1 };
@@ -96,11 +98,10 @@ impl Settings {
         let now = recorded[recorded.len() - 1];
         let w = &path[now];
         let w_hat = &set.separator.weights;
-        let a = self.loss.tail();
         let s = self.step(set, 1);
         let time = s * now as f64 / dot(w_hat, w_hat);
         let loss = total_loss(set, self.loss, w);
-        let predicted = predicted_weights(set, a, s, now as f64);
+        let predicted = predicted_weights(set, s, now as f64);
         let log_error = |of: &dyn Fn(&[f64]) -> f64| (log(of(w)) - log(of(&predicted))).abs();
 
         // Checkpoints are rounded, so factors of 9 and 90 count as one and two decades.
@@ -112,7 +113,7 @@ impl Settings {
                 .max()
         };
         let increment_error = earlier(9).map_or(1.0, |then| {
-            let growth = log(now as f64 / then as f64) / a;
+            let growth = log(now as f64 / then as f64);
             distance(w, &add(&path[then], growth, w_hat)) / (growth * norm(w_hat))
         });
         let fall = earlier(90).map_or(1.0, |then| loss / total_loss(set, self.loss, &path[then]));
@@ -122,11 +123,13 @@ impl Settings {
             ("loss", loss),
             ("fall", fall),
             ("smallest-margin", smallest_margin(set, w)),
-            ("log-time", a * dot(w, w_hat) / dot(w_hat, w_hat)),
+            ("log-time", dot(w, w_hat) / dot(w_hat, w_hat)),
             ("log-epochs", log(now as f64)),
             ("direction-gap", direction_gap(set, w)),
+            ("angle-gap", 1.0 - dot(w, w_hat) / (norm(w) * norm(w_hat))),
+            ("margin-gap", (1.0 - relative_margin(set, w)) / norm(w_hat)),
             ("direction-gap-expected", direction_gap(set, &predicted)),
-            ("constant-error", (loss * a * a * time - 1.0).abs()),
+            ("constant-error", (loss * time - 1.0).abs()),
             ("increment-error", increment_error),
             ("path-error", distance(w, &predicted) / norm(w_hat)),
             ("direction-error", log_error(&|w| direction_gap(set, w))),
@@ -282,11 +285,11 @@ fn every_sampling_order_from_a_random_start() {
 #[test]
 fn other_losses_and_step_sizes() {
     for axes in [
-        "loss=steep-logistic",
+        "loss=probit",
         "loss=sigmoid",
         "loss=smooth-exponential step-unit=limit step-factor=30",
         "loss=polynomial-tail",
-        "step-unit=inverse-sigma",
+        "step-unit=printed",
         "step-unit=one step-factor=0.03",
     ] {
         assert_metrics(

@@ -12,20 +12,15 @@ use super::real_data::instance;
 #[test]
 fn losses_have_their_documented_values_and_constants() {
     let half_integral = (PI / 2.0).sqrt();
-    // ℓ(−3), ℓ(4), the smoothness β and the tail rate a.
+    // ℓ(−3), ℓ(4) and the smoothness β. The probit values are SciPy's `-log_ndtr`.
     for (loss, expected) in [
         (
             Loss::Logistic,
-            [log(1.0 + exp(3.0)), log(1.0 + exp(-4.0)), 0.25, 1.0],
+            [log(1.0 + exp(3.0)), log(1.0 + exp(-4.0)), 0.25],
         ),
         (
-            Loss::SteepLogistic,
-            [
-                log(1.0 + exp(6.0)) / 2.0,
-                log(1.0 + exp(-8.0)) / 2.0,
-                0.5,
-                2.0,
-            ],
+            Loss::Probit,
+            [6.607_726_221_510, 3.167_174_337_748_9e-5, 1.0],
         ),
         (
             Loss::Sigmoid,
@@ -33,34 +28,30 @@ fn losses_have_their_documented_values_and_constants() {
                 1.0 / (1.0 + exp(-3.0)),
                 1.0 / (1.0 + exp(4.0)),
                 f64::sqrt(3.0) / 18.0,
-                1.0,
             ],
         ),
-        (Loss::SmoothExponential, [8.5, exp(-4.0), 1.0, 1.0]),
-        (Loss::Exponential, [exp(3.0), exp(-4.0), 1.0, 1.0]),
-        (Loss::PolynomialTail, [4.0, 0.2, 2.0, 1.0]),
+        (Loss::SmoothExponential, [8.5, exp(-4.0), 1.0]),
+        (Loss::Exponential, [exp(3.0), exp(-4.0), 1.0]),
+        (Loss::PolynomialTail, [4.0, 0.2, 2.0]),
         (
             Loss::GaussianTail,
             [
                 half_integral + 3.0,
                 half_integral * erfc(f64::sqrt(8.0)),
                 1.0,
-                1.0,
             ],
         ),
-        (Loss::Squared, [8.0, 4.5, 1.0, 1.0]),
+        (Loss::Squared, [8.0, 4.5, 1.0]),
     ] {
         near(
-            &[
-                loss.value(-3.0),
-                loss.value(4.0),
-                loss.smoothness(),
-                loss.tail(),
-            ],
+            &[loss.value(-3.0), loss.value(4.0), loss.smoothness()],
             &expected,
             1e-12,
         );
     }
+    // Φ(−40) underflows.
+    let far = [Loss::Probit.value(-40.0), Loss::Probit.pull(-40.0)];
+    near(&far, &[804.608_442_013_754, 40.024_968_847_207], 1e-10);
 }
 
 #[test]

@@ -1,44 +1,12 @@
-//! The page's picture and its demo.
+//! The demo's metrics.
 
 use harness_numerics::random::standard_normal;
-use harness_testkit::near;
 use sgd_max_margin::problems::losses::Loss;
 use sgd_max_margin::problems::sampler::{Order, Sampler};
 
 use super::naive::{epoch, relative_margin, total_loss};
 use super::real_data::instance;
-use super::{assert_recorded, datasets, run, stream};
-
-#[test]
-fn the_picture_shows_the_samples_and_the_path_of_the_same_dataset() {
-    let set = &datasets("data=asymmetric", 0)[0];
-    for (shown, label, rows) in [
-        ("positive", 1.0, [0, 2, 4, 6]),
-        ("negative", -1.0, [1, 3, 5, 7]),
-    ] {
-        let run = run(&format!("picture data=asymmetric shown={shown}"), &[], None);
-        for (axis, metric) in ["first", "second"].into_iter().enumerate() {
-            let expected = rows.map(|row| [label * set.rows.row(row)[axis], f64::NAN]);
-            near(
-                &run.records.curves[metric].values,
-                expected.as_flattened(),
-                0.0,
-            );
-        }
-    }
-
-    let checkpoints = [0, 2, 3, 11];
-    let run = run("picture data=asymmetric shown=weights", &checkpoints, None);
-    let mut sampler = Sampler::new(Order::WithReplacement, 8, 1, stream("order"));
-    let eta = 4.0 / (set.sigma * set.sigma);
-    let mut w = vec![0.0; 2];
-    for t in 0..=11 {
-        if checkpoints.contains(&t) {
-            assert_recorded(&run, t, &[("first", w[0]), ("second", w[1])]);
-        }
-        w = epoch(set, Loss::Logistic, eta, 1, sampler.next_epoch(), &w);
-    }
-}
+use super::{assert_recorded, run, stream};
 
 #[test]
 fn the_demo_reports_the_mean_loss_and_the_relative_margin() {

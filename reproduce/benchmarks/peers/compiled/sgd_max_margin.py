@@ -1,4 +1,4 @@
-"""SGD with one sample per step: logistic regression on iris, and a small ReLU network on digits."""
+"""SGD with one sample per step: logistic regression on iris and in Figure 3, and a small ReLU network on digits."""
 
 import math
 
@@ -55,6 +55,46 @@ def real_data(rng: np.random.Generator, _cell: Cell) -> float:
 
 
 @kernel
+def planar_steps(rows: F64, order: Ints, step_size: float, weights: F64, buffer: F64) -> None:
+    """Like `linear_steps`, for two columns."""
+    margins, steps = 2 * BLOCK, 3 * BLOCK
+    for start in range(0, len(order), BLOCK):
+        a, b = weights[0], weights[1]
+        for i in range(BLOCK):
+            p, q = rows[order[start + i], 0], rows[order[start + i], 1]
+            buffer[i], buffer[BLOCK + i], buffer[margins + i] = p, q, a * p + b * q
+        for _ in range(BLOCK):
+            for i in range(BLOCK):
+                buffer[steps + i] = step_size * sigmoid(-buffer[margins + i])
+            a, b, change = weights[0], weights[1], 0.0
+            for i in range(BLOCK):
+                p, q = buffer[i], buffer[BLOCK + i]
+                margin, step = a * p + b * q, buffer[steps + i]
+                change += abs(margin - buffer[margins + i])
+                buffer[margins + i] = margin
+                a, b = a + step * p, b + step * q
+            if change < 1e-12:
+                break
+        weights[0], weights[1] = a, b
+
+
+def figure_3(rng: np.random.Generator, _cell: Cell) -> float:
+    """Returns the last loss of Figure 3 with single samples. It and the margin are evaluated after every epoch."""
+    cloud = 4 + rng.normal(size=(2200, 2)) @ np.array([[0.5**0.5, 0.5**0.5], [1, -1]])
+    a, b = cloud.T
+    fixed = [[0.5, 1.5], [0.5, 1.5], [1.5, 0.5], [1.5, 0.5], [0.67, 6.07], [0.11, 4.18]]
+    rows = np.vstack([fixed, cloud[(a + b > 2) & (a > 0.2) & (b < 3.8 + 3.4 * a)]])[:2048]
+    weights, buffer = np.array([1.25, -0.52]), np.zeros(4 * BLOCK)
+    step_size, curve = 16 / np.linalg.eigvalsh(rows.T @ rows)[-1], []
+    for epoch in range(49):
+        if epoch > 0:
+            planar_steps(rows, rng.integers(len(rows), size=len(rows)), step_size, weights, buffer)
+        margins = rows @ weights
+        curve.append((np.log1p(np.exp(-margins)).sum(), margins.min() / math.hypot(*weights)))
+    return float(curve[-1][0])
+
+
+@kernel
 def network_steps(images: F64, labels: F64, order: Ints, hidden: F64, outer: F64, units: F64) -> None:
     for row in order:
         output = 0.0
@@ -84,7 +124,9 @@ def network(rng: np.random.Generator, cell: Cell) -> float:
     return float(loss)
 
 
+FIGURE_3 = "batch=1 epochs=49 initial=fitted optimised=true scaling=proportional"
 PEERS = [
+    Peer(Work("figure-3-optimised", FIGURE_3, "loss", 0.05, replicates=100), figure_3),
     Peer(Work("network", "batch=1 epochs=400 sampler=with-replacement step=0.02", "loss", 0.5, replicates=10), network),
     Peer(Work("real-data", "batch=1 data=iris epochs=20000 sampler=with-replacement", "loss", 0.05, 3), real_data),
 ]

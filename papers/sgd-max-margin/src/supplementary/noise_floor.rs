@@ -18,7 +18,8 @@ use crate::supplementary::minimum::{LogisticLoss, converged_minimiser};
 pub(crate) struct NoiseFloor {
     step: Positive,
     epochs: AtLeastOne,
-    data: Kind,
+    #[serde(rename = "data")]
+    _data: Kind,
     #[serde(default)]
     change: Change,
 }

@@ -9,7 +9,7 @@ use libm::log;
 use sgd_max_margin::problems::data::Instance;
 
 use super::datasets;
-use super::naive::{add, distance};
+use super::naive::add;
 
 /// Returns the 1,600 datasets of 200 replicates, which must all differ.
 fn sample(axes: &str) -> Vec<Instance> {

@@ -6,6 +6,7 @@
 #![cfg(feature = "python")]
 
 mod margin;
+mod memory;
 mod top_k;
 
 #[pyo3::pymodule(name = "_kernels")]

@@ -9,6 +9,8 @@ use pyo3::prelude::*;
 use sgd_max_margin::fast::{active_set, coordinate_descent};
 use sgd_max_margin::method::{Loss, Matrix, NoSeparator};
 
+use crate::memory::check_available;
+
 /// A solver returns to Python after this time.
 const SLICE: Duration = Duration::from_millis(50);
 
@@ -30,6 +32,22 @@ fn matrix<'a>((dimension, values, sparsity): &'a Rows<'_>) -> PyResult<Matrix<'a
             values,
         },
     })
+}
+
+/// Checks the memory for a kernel's vectors over the rows and columns, and for `extra` further numbers.
+fn check_vectors(rows: Matrix<'_>, extra: usize) -> PyResult<()> {
+    /// An upper bound on the vectors that one call of a kernel allocates.
+    const VECTORS: usize = 6;
+    /// Covers the small allocations, for which the allocator requests memory in blocks.
+    const HEADROOM: usize = 4096;
+    let length = rows.dimension() + rows.count() + extra / VECTORS + HEADROOM;
+    check_available(VECTORS, length)
+}
+
+/// Copies numbers into a new array.
+fn to_array<'py>(py: Python<'py>, values: &[f64]) -> PyResult<Bound<'py, PyArray1<f64>>> {
+    check_available(1, values.len())?;
+    Ok(PyArray1::from_vec(py, values.to_vec()))
 }
 
 /// Repeats `step` until it returns a result, or for one slice of time.
@@ -61,6 +79,7 @@ pub(crate) fn sgd(
     mut path: PyReadwriteArray2<'_, f64>,
 ) -> PyResult<()> {
     let rows = matrix(&rows)?;
+    check_vectors(rows, 0)?;
     let orders = orders.as_slice()?.chunks_exact(rows.count());
     let path = path.as_slice_mut()?.chunks_exact_mut(rows.dimension());
     let weights = weights.as_slice_mut()?;
@@ -81,6 +100,7 @@ pub(crate) fn smallest_margins<'py>(
     path: PyReadonlyArray2<'_, f64>,
 ) -> PyResult<Bound<'py, PyArray1<f64>>> {
     let (rows, path) = (matrix(&rows)?, path.as_slice()?);
+    check_vectors(rows, 2 * path.len() / rows.dimension())?;
     let margins = py.detach(|| rows.smallest_margins(path));
     Ok(PyArray1::from_vec(py, margins))
 }
@@ -97,7 +117,9 @@ pub(crate) struct ActiveSet {
 impl ActiveSet {
     #[new]
     fn new(rows: Rows<'_>) -> PyResult<Self> {
-        let solver = active_set::ActiveSet::new(matrix(&rows)?);
+        let rows = matrix(&rows)?;
+        check_vectors(rows, 0)?;
+        let solver = active_set::ActiveSet::new(rows);
         Ok(Self { solver, steps: 0 })
     }
 
@@ -109,19 +131,25 @@ impl ActiveSet {
         max_support: usize,
     ) -> PyResult<Option<&'static str>> {
         let rows = matrix(&rows)?;
-        Ok(run_slice(py, || {
+        let outcome = run_slice(py, || {
+            // A step adds a vector to the basis, and may double the capacity of a square matrix over the support.
+            if let Err(error) = check_vectors(rows, self.solver.support().len().pow(2)) {
+                return Some(Err(error));
+            }
             self.steps += 1;
-            match self.solver.step(rows) {
+            let outcome = match self.solver.step(rows) {
                 Ok(true) => Some("optimal"),
                 Ok(false) => (self.solver.support().len() > max_support).then_some("too large"),
                 Err(NoSeparator::Combination(_)) => Some("inseparable"),
                 Err(NoSeparator::Rounding) => Some("rounding"),
-            }
-        }))
+            };
+            outcome.map(Ok)
+        });
+        outcome.transpose()
     }
 
-    fn weights<'py>(&self, py: Python<'py>) -> Bound<'py, PyArray1<f64>> {
-        PyArray1::from_slice(py, self.solver.weights())
+    fn weights<'py>(&self, py: Python<'py>) -> PyResult<Bound<'py, PyArray1<f64>>> {
+        to_array(py, self.solver.weights())
     }
 
     fn support(&self) -> Vec<usize> {
@@ -142,13 +170,16 @@ pub(crate) struct CoordinateDescent {
 impl CoordinateDescent {
     #[new]
     fn new(rows: Rows<'_>) -> PyResult<Self> {
-        let solver = coordinate_descent::CoordinateDescent::new(matrix(&rows)?);
+        let rows = matrix(&rows)?;
+        check_vectors(rows, 0)?;
+        let solver = coordinate_descent::CoordinateDescent::new(rows);
         Ok(Self { solver, passes: 0 })
     }
 
     /// Continues for one slice of time. It stops after `max_passes` in all, and returns whether it is at the optimum.
     fn advance(&mut self, py: Python<'_>, rows: Rows<'_>, max_passes: usize) -> PyResult<bool> {
         let rows = matrix(&rows)?;
+        check_vectors(rows, 0)?;
         let outcome = run_slice(py, || {
             let is_optimal = self.solver.pass(rows);
             self.passes = self.solver.visits() / rows.count();
@@ -161,11 +192,11 @@ impl CoordinateDescent {
         self.solver.violation()
     }
 
-    fn weights<'py>(&self, py: Python<'py>) -> Bound<'py, PyArray1<f64>> {
-        PyArray1::from_slice(py, self.solver.weights())
+    fn weights<'py>(&self, py: Python<'py>) -> PyResult<Bound<'py, PyArray1<f64>>> {
+        to_array(py, self.solver.weights())
     }
 
-    fn multipliers<'py>(&self, py: Python<'py>) -> Bound<'py, PyArray1<f64>> {
-        PyArray1::from_slice(py, self.solver.multipliers())
+    fn multipliers<'py>(&self, py: Python<'py>) -> PyResult<Bound<'py, PyArray1<f64>>> {
+        to_array(py, self.solver.multipliers())
     }
 }

@@ -6,12 +6,25 @@ use pyo3::prelude::*;
 use sparsified_sgd::fast::selection::Selector;
 use sparsified_sgd::method;
 
+use crate::memory::check_available;
+
 type Indices<'py> = Bound<'py, PyArray1<isize>>;
 /// The indices and values of an update.
 type Update<'py> = (Indices<'py>, Bound<'py, PyAny>);
 
+/// Checks the memory for selecting `k` of `length` entries. Ties can make every entry a candidate.
+fn check_selection(length: usize, k: usize) -> PyResult<()> {
+    /// Shorter vectors need little memory, and the check would slow their steps down.
+    const MIN_LENGTH: usize = 1 << 18;
+    if length < MIN_LENGTH {
+        return Ok(());
+    }
+    // A candidate has an index and two copies of its key. A selected entry has two indices and a value.
+    check_available(3, length + k.min(length))
+}
+
 fn index_array<'py>(py: Python<'py>, indices: &[u32]) -> Indices<'py> {
-    PyArray1::from_iter(py, indices.iter().map(|index| *index as isize))
+    PyArray1::from_vec(py, indices.iter().map(|index| *index as isize).collect())
 }
 
 /// Returns the indices of the `k` entries of largest magnitude, in increasing order.
@@ -29,6 +42,7 @@ fn select_in<'py, T: Real + Element>(
 ) -> PyResult<Indices<'py>> {
     let (py, values) = (values.py(), values.try_readonly()?);
     let (values, mut indices) = (values.as_slice()?, Vec::new());
+    check_selection(values.len(), k)?;
     py.detach(|| Selector::new().select(values, k, &mut indices));
     Ok(index_array(py, &indices))
 }
@@ -70,6 +84,7 @@ impl InPlaceTopK {
         let py = gradient.py();
         let (gradient, mut residual) = (gradient.try_readonly()?, residual.try_readwrite()?);
         let (gradient, residual) = (gradient.as_slice()?, residual.as_slice_mut()?);
+        check_selection(residual.len(), k)?;
         let (worker, step_size) = (&mut self.0, T::from_f64(step_size));
         let update = py.detach(move || worker.compress(k, step_size, gradient, residual));
         Ok(update.ok().map(|(indices, values)| {

@@ -13,7 +13,8 @@ import torch.distributed as dist
 from .._program import InputError
 from ._checks import warn
 from ._ddp_exchange import agree, gather_entries
-from ._ddp_model import Buckets, counts_joined_ranks, delayed_bytes, find_model, has_joined
+from ._ddp_model import Buckets, counts_joined_ranks, delayed_bytes, find_model, has_joined, instances
+from ._ddp_passes import Passes
 from ._ddp_residual import Residual
 from ._sparsified_sgd import MAX_ENTRIES, top_k
 
@@ -26,10 +27,13 @@ class TopKState:
 
     Register it before the first backward pass. It is tested with gloo on CPUs; GPUs and NCCL are untested.
 
-    - It needs up to four vectors of the model's size, in at least single precision.
+    - It needs up to five vectors of the model's size, in at least single precision.
     - `bytes_sent` counts this rank's upload, and `dense_bytes` what plain DDP would have uploaded.
     - Density 1 is plain DDP, and also sends any remaining residual.
     - `no_sync()` and `join()` work as usual. After a non-finite gradient, all ranks keep their old residuals.
+    - If gradients are cleared before their optimiser's step, their unsent entries leave the residual too. Without an
+      optimiser, a change of the weights counts as a step. Until there is either, the hook cannot tell accumulation from
+      a pass that will be discarded, so it does not compress a pass that adds to averaged gradients.
     - A parameter's residual is not sent while its gradient is `None`, so keep the default of `zero_grad()`.
     - DDP averages `delay_all_reduce_named_params` itself, without compression. With or without the hook, their
       gradients are wrong unless they are computed before that of `param_to_hook_all_reduce`.
@@ -52,6 +56,9 @@ class TopKState:
         """The bytes that plain DDP would have uploaded."""
         self._residual = Residual({"is_in_model_order": True})
         self._accumulated = self._mean = torch.zeros(0)
+        # The residual before the passes that have not been applied yet.
+        self._settled = torch.zeros(0)
+        self._passes = Passes((), ())
         self._first_order: list[torch.Tensor] = []
         self._ranges: dict[torch.Tensor, slice] = {}
         self._model: Callable[[], Any] = lambda: None
@@ -79,7 +86,7 @@ class TopKState:
             "world_size": world_size,
             "density": self.density,
             **self._residual.save(),
-            "residual": self._residual.values.clone(),
+            "residual": self._applied_residual(),
             "bytes_sent": self.bytes_sent,
             "dense_bytes": self.dense_bytes,
         }
@@ -102,14 +109,29 @@ class TopKState:
         self.density = saved["density"] if density is None else density
         self.bytes_sent, self.dense_bytes = saved["bytes_sent"], saved["dense_bytes"]
         self._residual, self._pickled_by = Residual({**saved, "residual": saved["residual"].clone()}), None
+        self._passes.forget()
         if self._ranges:
             self._allocate(list(self._ranges))
+
+    def _applied_residual(self) -> torch.Tensor:
+        """Returns a copy of the residual without the passes that are not applied, whose gradients a restart loses."""
+        values = self._residual.values.clone()
+        self._copy(self._settled, values, self._passes.unapplied())
+        return values
+
+    def _copy(self, source: torch.Tensor, target: torch.Tensor, parameters: set[torch.Tensor]) -> None:
+        if parameters and len(parameters) == len(self._ranges):
+            target.copy_(source)
+            return
+        for parameter in parameters:
+            target[self._ranges[parameter]] = source[self._ranges[parameter]]
 
     def __getstate__(self) -> dict[str, Any]:
         """Leaves out the model and the process group, and the scaler, whose copy would keep an outdated scale."""
         return {
             **{name: getattr(self, name) for name in _PICKLED_FIELDS},
             **self._residual.save("_"),
+            "_residual": self._applied_residual(),
             "_pickled_by": _position(None) if self._ranges and dist.is_initialized() else self._pickled_by,
             "_needs_scaler": self._needs_scaler or (self.scaler is not None and self.scaler.is_enabled()),
         }
@@ -146,13 +168,14 @@ class TopKState:
         if not self._ranges:
             self._first_order, reduced = parameters, set(parameters)
             self._allocate([parameter for parameter in model.parameters() if parameter in reduced])
+            self._passes = Passes(parameters, instances(torch.optim.Optimizer))
         if set(parameters) != self._ranges.keys():
             raise InputError("this TopKState belongs to another model; create one for each model")
 
     def _allocate(self, parameters: list[torch.Tensor]) -> None:
         self._ranges = {}  # If the residual does not fit, the next step refuses it too.
         self._ranges = self._residual.lay_out(parameters, self._first_order)
-        self._accumulated, self._mean = torch.empty_like(self._residual.values), torch.empty_like(self._residual.values)
+        self._accumulated, self._mean, self._settled = (torch.empty_like(self._residual.values) for _ in range(3))
 
     def _reduce(self, model: Any, buckets: list[dist.GradBucket]) -> None:
         """Replaces the local gradients in all buckets by the mean of the ranks' messages."""
@@ -167,22 +190,33 @@ class TopKState:
             fault = str(error)  # Raising it on this rank alone would leave the others waiting.
         group = model.process_group if self.process_group is None else self.process_group
         ranks, is_active = dist.get_world_size(group), not has_joined(model)
-        density, active_ranks = agree(self.density, is_active, fault, group, buffers[0].device)
+        # DDP discards what is sent for an unused parameter, so its residual waits.
+        used = {parameter for parameter in parameters if is_active and parameter.grad is not None}
+        is_exact = fault is None and self._start_pass(used)
+        density, active_ranks, is_exact = agree(self.density, is_active, is_exact, fault, group, buffers[0].device)
         divisor = ranks if counts_joined_ranks(model) else active_ranks
 
         gradients = dict(zip(parameters, (gradient for bucket in reversed(buckets) for gradient in bucket.gradients())))
-        # DDP discards what is sent for an unused parameter, so its residual waits.
-        used = {parameter for parameter in parameters if is_active and parameter.grad is not None}
         dense_bytes = 2 * sum(buffer.nbytes for buffer in buffers) * (ranks - 1) // ranks
         bypassed_bytes = 2 * delayed_bytes(model) * (ranks - 1) // ranks
         self.dense_bytes += dense_bytes + bypassed_bytes
         self.bytes_sent += bypassed_bytes
-        if density == 1:
-            self._dense_step(gradients, used, buffers, divisor, group)
+        if density == 1 or is_exact:
+            sums = self._dense_step(gradients, set() if is_exact else used, buffers, divisor, group)
             self.bytes_sent += dense_bytes
         else:
             k = max(1, round(density * len(self._residual.values)))
-            self.bytes_sent += self._sparse_step(gradients, used, k, divisor, group) * (ranks - 1)
+            sums, message_bytes = self._sparse_step(gradients, used, k, divisor, group)
+            self.bytes_sent += message_bytes * (ranks - 1)
+        self._passes.record({parameter: sums[parameter] for parameter in used})
+
+    def _start_pass(self, used: set[torch.Tensor]) -> bool:
+        """Takes discarded gradients out of the residual. Returns whether this pass must not add to the residual."""
+        passes, values = self._passes, self._residual.values
+        self._copy(self._settled, values, passes.settle())
+        fresh = {parameter for parameter in used if not passes.is_pending(parameter)}
+        self._copy(values, self._settled, fresh)
+        return fresh != used and not passes.is_trained
 
     def _scale(self) -> float:
         """Returns the loss scale. It changes, so the residual is stored unscaled."""
@@ -195,22 +229,27 @@ class TopKState:
         buffers: list[torch.Tensor],
         divisor: int,
         group: Any,
-    ) -> None:
-        """Overwrites g with the mean of ε + g over the ranks, and sets ε ← 0."""
+    ) -> dict[torch.Tensor, torch.Tensor]:
+        """Overwrites g with the mean of ε + g over the ranks, and sets ε ← 0. Returns the sums of the new g."""
         values, scale = self._residual.values, self._scale()
         residuals = {it: values[self._ranges[it]] for it in used} if values.any() else {}
         for parameter, residual in residuals.items():
             gradients[parameter].view(-1).add_(residual, alpha=scale)
         for buffer in buffers:
             dist.all_reduce(buffer.mul_(1 / divisor), group=group)
-        if residuals and self._is_finite(gradients):
+        sums = self._sums(gradients)
+        if residuals and _is_finite(sums):
             for residual in residuals.values():
                 residual.zero_()
+        return sums
 
     def _sparse_step(
         self, gradients: dict[torch.Tensor, torch.Tensor], used: set[torch.Tensor], k: int, divisor: int, group: Any
-    ) -> int:
-        """Sends s = top-k(ε + g), keeps ε ← ε + g − s, and overwrites g with the mean of s. Returns the bytes of s."""
+    ) -> tuple[dict[torch.Tensor, torch.Tensor], int]:
+        """Sends s = top-k(ε + g), keeps ε ← ε + g − s, and overwrites g with the mean of s.
+
+        Returns the sums of the new g, and the bytes of s.
+        """
         residual, accumulated, mean, scale = self._residual.values, self._accumulated, self._mean, self._scale()
         for parameter, span in self._ranges.items():
             if parameter in used:
@@ -227,16 +266,21 @@ class TopKState:
         for parameter, span in self._ranges.items():
             gradients[parameter].copy_(mean[span].view_as(gradients[parameter]))
 
-        if self._is_finite(gradients):
+        sums = self._sums(gradients)
+        if _is_finite(sums):
             accumulated[indices] = 0
             for parameter in self._ranges.keys() - used:
                 accumulated[self._ranges[parameter]] = residual[self._ranges[parameter]]
             self._residual.values, self._accumulated = accumulated, residual
-        return sum(part.nbytes for part in message)
+        return sums, sum(part.nbytes for part in message)
 
-    def _is_finite(self, gradients: dict[torch.Tensor, torch.Tensor]) -> bool:
-        """Returns whether to update the residual. After an overflow on any rank, all keep their old one."""
-        return bool(torch.stack([it.sum(dtype=self._mean.dtype) for it in gradients.values()]).isfinite().all())
+    def _sums(self, gradients: dict[torch.Tensor, torch.Tensor]) -> dict[torch.Tensor, torch.Tensor]:
+        return {parameter: gradient.sum(dtype=self._mean.dtype) for parameter, gradient in gradients.items()}
+
+
+def _is_finite(sums: dict[torch.Tensor, torch.Tensor]) -> bool:
+    """Returns whether to update the residual. After an overflow on any rank, all keep their old one."""
+    return bool(torch.stack(list(sums.values())).isfinite().all())
 
 
 def _position(group: Any) -> tuple[int, int]:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing import Any
+from typing import Any, NamedTuple
 
 import torch
 import torch.distributed as dist
@@ -10,23 +10,33 @@ import torch.distributed as dist
 from .._program import InputError
 
 
-def agree(density: float, is_active: bool, fault: str | None, group: Any, device: Any) -> tuple[float, int]:
-    """Returns the density of this step and the number of ranks that have a gradient, equally on all ranks.
+class Agreement(NamedTuple):
+    """The form of a step, which is equal on all ranks."""
+
+    density: float
+    active_ranks: int
+    """The number of ranks that have a gradient."""
+    is_exact: bool
+    """Whether any rank needs the gradients to be averaged without compression, and without the residual."""
+
+
+def agree(density: float, is_active: bool, is_exact: bool, fault: str | None, group: Any, device: Any) -> Agreement:
+    """Combines the ranks' wishes for this step.
 
     The density decides the next collective and its size, so no rank may take it from its own state.
 
     Raises:
         InputError: On all ranks, if any has a `fault` or if the densities of the active ones differ.
     """
-    own = torch.tensor([density, is_active, fault is not None], dtype=torch.float64, device=device)
-    densities, active, faulty = torch.stack(_all_gather(own, group)).T.tolist()
+    own = torch.tensor([density, is_active, is_exact, fault is not None], dtype=torch.float64, device=device)
+    densities, active, exact, faulty = torch.stack(_all_gather(own, group)).T.tolist()
     if any(faulty):
         remedy = "see its error, and restore each rank's own state_dict()"
         raise InputError(fault or f"the TopKState of rank {faulty.index(1)} cannot be used; {remedy}")
     wanted = sorted({density for density, is_active in zip(densities, active) if is_active})
     if len(wanted) != 1:
         raise InputError(f"the density must be equal on all ranks, found {wanted}")
-    return wanted[0], int(sum(active))
+    return Agreement(wanted[0], int(sum(active)), any(exact))
 
 
 def gather_entries(indices: torch.Tensor, values: torch.Tensor, group: Any) -> list[tuple[torch.Tensor, torch.Tensor]]:

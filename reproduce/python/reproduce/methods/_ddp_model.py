@@ -64,11 +64,16 @@ def find_model(state: object, parameter: torch.Tensor) -> Any:
     return model
 
 
-def _models_with(parameter: torch.Tensor) -> list[Any]:
+def instances(kind: type) -> list[Any]:
+    """Returns the objects of a class, apart from those that `gc.freeze()` hides."""
     # Unlike `isinstance`, and `issubclass` with DDP's abstract base, this runs no Python code for each object.
-    objects, is_model = gc.get_objects(), partial(type.__subclasscheck__, DistributedDataParallel)
+    objects, is_subclass = gc.get_objects(), partial(type.__subclasscheck__, kind)
+    return list(compress(objects, map(is_subclass, map(type, objects))))
+
+
+def _models_with(parameter: torch.Tensor) -> list[Any]:
     # A model whose constructor failed has no reducer.
-    models = [it for it in compress(objects, map(is_model, map(type, objects))) if "reducer" in vars(it)]
+    models = [it for it in instances(DistributedDataParallel) if "reducer" in vars(it)]
     return [model for model in models if any(it is parameter for it in model.parameters())]
 
 

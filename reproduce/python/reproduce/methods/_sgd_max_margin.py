@@ -93,23 +93,31 @@ def max_margin(
     check_integer(0, epochs=epochs)
     check_integer(1, batch=batch)
     check_positive(step_size=step_size)
-    rows = SignedRows.read(X, y, intercept)
-    count, dimension = rows.matrix.shape
+    all_rows = SignedRows.read(X, y, intercept)
+    count, dimension = all_rows.matrix.shape
+    if dimension > MAX_ITERATE_ENTRIES:
+        raise InputError(
+            f"X has {dimension:,} columns, but a weight vector may have at most {MAX_ITERATE_ENTRIES:,} entries; "
+            "remove the empty columns, or hash to fewer features"
+        )
     if iterates is None and epochs * dimension > MAX_ITERATE_ENTRIES:
         raise InputError(
             f"{epochs:,} iterates of {dimension:,} weights exceed the limit of {MAX_ITERATE_ENTRIES:,} entries; "
             "pass fewer epochs"
         )
+    # The solution and SGD's iterates are zero in every empty column.
+    rows, columns = all_rows.compact()
     weights, support = separate(rows, intercept)
     margin, sigma = 1 / math.sqrt(weights @ weights), rows.spectral_norm()
     direction, smoothness, batches = margin * weights, sigma**2 / 4, math.ceil(count / batch)
 
     if iterates is None:
         step_size = step_size or 1 / smoothness
-        path = np.empty((epochs, dimension))
+        path = np.empty((epochs, len(direction)))
         parts = sgd(rows, step_size, batch, path, np.random.default_rng(seed) if shuffle and epochs else None)
     else:
         step_size, path = None, _read_iterates(iterates, dimension)
+        rows, direction, columns = all_rows, _widen(direction, columns, dimension), None
         parts = slices(rows, path)
     angles, margins = np.empty((2, len(path)))
     with show_progress("max_margin", "epochs" if iterates is None else "iterates", len(path)) as progress:
@@ -125,16 +133,25 @@ def max_margin(
         )
     limit = margin / (2 * smoothness * sigma * (batches + sigma / margin))
     return MarginResult(
-        direction=direction,
+        direction=_widen(direction, columns, dimension),
         margin=margin,
         support=support,
-        iterates=path,
+        iterates=_widen(path, columns, dimension),
         angles=angles,
         margins=margins,
         step_size=step_size,
         step_limit=2 / smoothness if batches == 1 else limit,
         step_limit_with_replacement=2 * (margin / sigma) ** 2 / smoothness,
     )
+
+
+def _widen(weights: Array, columns: Array | None, dimension: int) -> Array:
+    """Restores the empty columns that `SignedRows.compact` has dropped."""
+    if columns is None:
+        return weights
+    wide = np.zeros((*weights.shape[:-1], dimension))
+    wide[..., columns] = weights
+    return wide
 
 
 def _measure(path: Array, rows: SignedRows, direction: Array) -> tuple[Array, Array]:

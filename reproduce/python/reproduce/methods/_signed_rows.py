@@ -56,6 +56,18 @@ class SignedRows:
         X.eliminate_zeros()
         return cls(X)
 
+    def compact(self) -> tuple[SignedRows, Array | None]:
+        """Drops the empty columns of a matrix with more columns than entries, such as one of hashed features.
+
+        Returns the indices of the remaining columns too, or `None` if the matrix is unchanged.
+        """
+        matrix = self.matrix
+        if not self.is_sparse or matrix.shape[1] <= matrix.nnz:
+            return self, None
+        columns = np.union1d(matrix.indices, [matrix.shape[1] - 1])  # A matrix of zeros keeps one column.
+        entries = (matrix.data, np.searchsorted(columns, matrix.indices), matrix.indptr)
+        return SignedRows(type(matrix)(entries, (matrix.shape[0], len(columns)))), columns
+
     @cached_property
     def arrays(self) -> tuple[int, Array, tuple[Array, Array] | None]:
         """The matrix as the kernels take it."""

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import math
+import threading
 from functools import cached_property
 from typing import TYPE_CHECKING, Any
 
@@ -26,6 +27,8 @@ class ErrorFeedback:
 
     With `signs_only`, all k values get their mean magnitude, so that each costs one bit. The residual keeps the
     rounding error. This variant is not the paper's.
+
+    Threads may share a worker. Their calls then run one after another.
     """
 
     def __init__(self, k: int, dimension: int, *, signs_only: bool = False) -> None:
@@ -35,12 +38,17 @@ class ErrorFeedback:
         self.signs_only = signs_only
         self.residual: Array = np.zeros(dimension)
         """ε: the sum of all scaled gradients minus the sum of all updates."""
+        self._lock = threading.Lock()
 
     def compress(self, step_size: float, gradient: Any) -> tuple[Array, Array]:
         """Returns the indices and values of the update s. With P workers, apply each as `x[indices] -= values / P`."""
         # The general checks take longer than a step on a short vector, so the usual arguments skip them.
         if not (isinstance(step_size, float) and 0 <= step_size < math.inf):
             check_positive(step_size=step_size or None)  # A schedule may start or end at zero.
+        with self._lock:
+            return self._compress(step_size, gradient)
+
+    def _compress(self, step_size: float, gradient: Any) -> tuple[Array, Array]:
         residual = self.residual
         is_alike = (
             type(gradient) is np.ndarray and gradient.dtype == residual.dtype and gradient.shape == residual.shape
@@ -72,8 +80,13 @@ class ErrorFeedback:
         return kernels.InPlaceTopK()
 
     def __getstate__(self) -> dict[str, Any]:
-        """Leaves out the kernel, which holds only buffers."""
-        return {name: value for name, value in vars(self).items() if name != "_kernel"}
+        """Leaves out the lock, and the kernel, which holds only buffers."""
+        with self._lock:
+            fields = {name: value for name, value in vars(self).items() if name not in ("_kernel", "_lock")}
+            return {**fields, "residual": self.residual.copy()}
+
+    def __setstate__(self, fields: dict[str, Any]) -> None:
+        vars(self).update(fields, _lock=threading.Lock())
 
 
 def top_k(values: Array, k: int) -> Array:

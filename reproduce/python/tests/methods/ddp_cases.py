@@ -1,4 +1,4 @@
-"""Runs every `check_` function here and in `ddp_options` on each rank of two processes, and then of four."""
+"""Runs every `check_` function here, in `ddp_options` and in `ddp_discards` on each rank of two processes, and then of four."""
 
 import copy
 import datetime
@@ -9,6 +9,7 @@ import pickle
 import warnings
 from pathlib import Path
 
+import ddp_discards
 import ddp_options
 import numpy as np
 import pytest
@@ -319,7 +320,8 @@ def run_rank(rank, ranks):
     gc.freeze()  # Shortens the hook's search for each new model.
     store = dist.FileStore(f"store-{ranks}", ranks)
     dist.init_process_group("gloo", store=store, rank=rank, world_size=ranks, timeout=datetime.timedelta(minutes=3))
-    checks = {name: check for name, check in {**globals(), **vars(ddp_options)}.items() if name.startswith("check_")}
+    names = {**globals(), **vars(ddp_options), **vars(ddp_discards)}
+    checks = {name: check for name, check in names.items() if name.startswith("check_")}
     for check in checks.values():
         # The group's time-out does not end a wait for a future.
         faulthandler.dump_traceback_later(CHECK_SECONDS, exit=True)

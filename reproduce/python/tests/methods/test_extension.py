@@ -1,4 +1,4 @@
-"""The compiled extension: its absence, its slices of time, and the wheel's version."""
+"""The compiled extension: its absence, its slices of time, a lack of memory, and the wheel's version."""
 
 import os
 import re
@@ -43,6 +43,41 @@ def test_a_long_call_returns_to_python_for_ctrl_c(shape, epochs, unit, monkeypat
             max_margin(X, X[:, 0] > 0, epochs=epochs)
     finally:
         signal.signal(signal.SIGINT, handler)
+
+
+LIMITED = """
+import resource
+import numpy as np
+from reproduce.methods import ErrorFeedback, max_margin, top_k
+
+ties, X = np.ones(2**22, np.float32), np.random.default_rng(0).normal(size=(2, 2**20))
+worker = ErrorFeedback(2**21, 2**22)
+worker.residual = 0 * ties
+calls = [lambda: top_k(ties, 5), lambda: worker.compress(1, ties), lambda: max_margin(X, [0, 1], epochs=1)]
+max_margin(X, [0, 1], epochs=1)  # Libraries allocate their own buffers on first use.
+
+used = int(open("/proc/self/statm").read().split()[0]) * resource.getpagesize()
+_, hard = resource.getrlimit(resource.RLIMIT_AS)
+for call in calls:
+    outcomes = []
+    for megabytes in [8, 24, 40, 56, 72, 400]:
+        resource.setrlimit(resource.RLIMIT_AS, (used + megabytes * 2**20, hard))
+        try:
+            call()
+            outcomes.append("done")
+        except MemoryError:
+            outcomes.append("refused")
+    print(outcomes[0], outcomes[-1])
+"""
+
+
+@pytest.mark.skipif(sys.platform != "linux", reason="it reads /proc")
+def test_a_lack_of_memory_is_an_exception():
+    environment = {**os.environ, "OPENBLAS_NUM_THREADS": "1"}
+    process = subprocess.run(
+        [sys.executable, "-c", LIMITED], env=environment, capture_output=True, text=True, check=False
+    )
+    assert (process.returncode, process.stdout) == (0, "refused done\n" * 3), process.stderr
 
 
 def test_the_wheel_has_the_programs_version():

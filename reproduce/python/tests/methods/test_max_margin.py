@@ -272,3 +272,29 @@ def test_an_intercept():
 def test_bad_input(arguments, cause):
     with pytest.raises(InputError, match=cause):
         max_margin(*arguments)
+
+
+@pytest.mark.parametrize("intercept", [False, True])
+def test_empty_columns_change_nothing(intercept):
+    rng = np.random.default_rng(0)
+    X, y, columns = rng.normal(size=(6, 8)), np.arange(6) % 2, np.arange(8) * 1000 + 3
+    wide = np.zeros((6, 9000))
+    wide[:, columns] = X
+    found, expected = (max_margin(it, y, intercept=intercept, epochs=50) for it in (sparse.csr_matrix(wide), X))
+    kept = np.append(columns, 9000) if intercept else columns
+    np.testing.assert_allclose(found.direction[kept], expected.direction, atol=1e-9)
+    np.testing.assert_allclose(found.iterates[:, kept], expected.iterates, atol=1e-9)
+    np.testing.assert_allclose(found.angles, expected.angles, atol=1e-9)
+    assert np.count_nonzero(found.iterates[-1]) == len(kept)
+
+    # A user's iterate may have weights in empty columns, which count towards its norm.
+    iterate = found.direction + (np.arange(len(found.direction)) == 0)
+    own = max_margin(sparse.csr_matrix(wide), y, [iterate], intercept=intercept)
+    assert (own.angles[0], own.margins[0]) == pytest.approx((np.pi / 4, found.margin / np.sqrt(2)))
+
+
+def test_too_many_hashed_features_are_refused():
+    rows, width = np.arange(300), 2**31 - 1
+    X = sparse.csr_matrix((np.ones(300), (rows, width - 1 - rows)), shape=(300, width))
+    with pytest.raises(InputError, match="2,147,483,647 columns.*hash to fewer features"):
+        max_margin(X, rows % 2, epochs=0)

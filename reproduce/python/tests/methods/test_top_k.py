@@ -6,6 +6,7 @@ import os
 import pickle
 import subprocess
 import sys
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 import numpy as np
@@ -48,6 +49,16 @@ def test_error_feedback_is_the_plain_loop_in_the_gradients_precision(dtype):
         worker = pickle.loads(pickle.dumps(worker)) if step == 3 else worker
 
 
+def test_threads_that_share_a_worker_lose_nothing():
+    worker, gradient = methods.ErrorFeedback(1000, 200_000), np.arange(200_000.0) % 7
+    with ThreadPoolExecutor(4) as pool:
+        updates = list(pool.map(lambda _: worker.compress(1, gradient), range(100)))
+    total = worker.residual.copy()
+    for indices, values in updates:
+        total[indices] += values
+    np.testing.assert_array_equal(total, 100 * gradient)
+
+
 def test_a_residual_never_loses_digits():
     worker = methods.ErrorFeedback(1, 2)
     for gradient in (np.float32([4, 1]), np.array([4, 1e-12]), np.float32([4, 0])):
@@ -85,7 +96,7 @@ def test_the_density_is_a_fraction(torch, density):
 def test_the_hook_on_two_and_four_processes(gloo, fast_start):
     subprocess.run([sys.executable, CASES], check=True, timeout=900)
     passed = [json.loads(path.read_text()) for path in Path().glob("passed-*.json")]
-    count = sum(path.read_text().count("\ndef check_") for path in [CASES, CASES.with_name("ddp_options.py")])
+    count = sum(path.read_text().count("\ndef check_") for path in CASES.parent.glob("ddp_*.py"))
     assert [len(names) for names in passed] == [count] * (2 + 4)
 
 

@@ -5,12 +5,15 @@
 //!   logarithm leaves the claim untested.
 //! - An infinite value or a constant x makes the slope NaN, and NaN propagates through maxima and minima.
 //! - A metric that equals its bound has an excess of 0, even if the bound is 0.
+//! - A bound with a gap, or one that is infinite throughout, leaves the claim untested.
 //! - A window with fewer than two points, an unrecorded step or a missing metric is an error.
 //! - The `spread` of several cells is max/min − 1.
 
+use std::cell::Cell;
 use std::collections::BTreeMap;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
+use super::bound::{self, Pair};
 use super::finding::Measured;
 use super::floor::{self, TINY};
 use super::reason::Reason;
@@ -70,9 +73,7 @@ pub(crate) fn number(
             upper,
             window,
             combine,
-        } => combine_runs(*combine, runs, |run| {
-            excess(run, metric, bound, *upper, *window)
-        }),
+        } => excess(runs, [metric, bound], *upper, *window, *combine),
         Statistic::Trend {
             metric,
             points,
@@ -328,6 +329,14 @@ fn slope(statistic: &Statistic, run: &Run) -> Result<f64, Measured> {
         let problem = format!("the slope of `{metric}` needs two recorded steps in its window");
         return Err(not_computable(run, &problem));
     }
+    if let Some(other) = against {
+        let pairs = steps.iter().zip(&points).map(|(step, &(other, value))| {
+            let step = Some(*step);
+            Pair { step, value, other }
+        });
+        let (subject, pairs) = (format!("`{other}`"), pairs.collect::<Vec<_>>());
+        bound::check_gaps(&subject, &pairs, last_step(values), |x| !x.is_nan())?;
+    }
     if let Some(slope) = fit(&points, *x_log, *y_log) {
         return Ok(slope);
     }
@@ -347,58 +356,73 @@ fn slope(statistic: &Statistic, run: &Run) -> Result<f64, Measured> {
     })
 }
 
-/// Returns the largest relative excess over a bound.
+/// Returns the largest relative excess of each run over its bound, combined.
 fn excess(
+    runs: &[Labelled<'_>],
+    [metric, bound]: [&str; 2],
+    upper: bool,
+    window: (f64, f64),
+    combine: Combine,
+) -> Result<f64, Measured> {
+    let subject = format!("the bound `{bound}`");
+    let is_vacuous = |limit: f64| limit.total_cmp(&bound::vacuous(upper)).is_eq();
+    let can_fail = Cell::new(false);
+    let excess = combine_runs(combine, runs, |run| {
+        let pairs = beside_bound(run, metric, bound, window)?;
+        let last = curve(run, metric).map_or(0.0, last_step);
+        bound::check_gaps(&subject, &pairs, last, |it| {
+            it.is_finite() || is_vacuous(it)
+        })?;
+        if pairs
+            .iter()
+            .any(|it| !is_vacuous(it.other) || !it.value.is_finite())
+        {
+            can_fail.set(true);
+        }
+        let excesses: Vec<f64> = pairs.iter().map(|it| bound::excess(*it, upper)).collect();
+        Ok(max_or_nan(&excesses))
+    })?;
+
+    if can_fail.get() {
+        return Ok(excess);
+    }
+    Err(Measured::Absent(Reason::Other(format!(
+        "{subject} is infinite wherever it is read, so the test cannot fail; record a finite bound"
+    ))))
+}
+
+/// Pairs a metric's values in a window with its bound.
+fn beside_bound(
     run: &Run,
     metric: &str,
     bound: &str,
-    upper: bool,
     window: (f64, f64),
-) -> Result<f64, Measured> {
-    let scalar_bound = run.records.scalars.get(bound);
-    let excess_over = |value: f64, bound: f64| {
-        if upper {
-            relative_excess(value, bound)
-        } else {
-            relative_excess(-value, -bound)
-        }
-    };
-
-    if let Some(value) = run.records.scalars.get(metric) {
-        let Some(limit) = scalar_bound else {
+) -> Result<Vec<Pair>, Measured> {
+    let scalar_bound = run.records.scalars.get(bound).copied();
+    if let Some(&value) = run.records.scalars.get(metric) {
+        let Some(other) = scalar_bound else {
             let problem = format!("bound `{bound}` is not a scalar as `{metric}` is");
             return Err(not_computable(run, &problem));
         };
-        return Ok(excess_over(*value, *limit));
+        let step = None;
+        return Ok(vec![Pair { step, value, other }]);
     }
 
-    let mut excesses = Vec::new();
+    let mut pairs = Vec::new();
     for (step, value) in in_window(curve(run, metric)?, window) {
-        let limit = match scalar_bound {
-            Some(limit) => *limit,
+        let other = match scalar_bound {
+            Some(limit) => limit,
             None => at_step(run, bound, curve(run, bound)?, step)?,
         };
-        excesses.push(excess_over(value, limit));
+        let step = Some(step);
+        pairs.push(Pair { step, value, other });
     }
 
-    if excesses.is_empty() {
+    if pairs.is_empty() {
         let problem = format!("no step of `{metric}` lies in the window of its bound");
         return Err(not_computable(run, &problem));
     }
-    Ok(max_or_nan(&excesses))
-}
-
-/// Returns (value − bound)/|bound| for an upper bound, or −1 if the bound is infinite and harmless.
-fn relative_excess(value: f64, bound: f64) -> f64 {
-    let equal = value.is_finite() && value.total_cmp(&bound).is_eq();
-    // This also covers +0 and −0.
-    if equal || value.abs() <= 0.0 && bound.abs() <= 0.0 {
-        0.0
-    } else if bound >= f64::INFINITY && value < f64::INFINITY {
-        -1.0
-    } else {
-        (value - bound) / bound.abs()
-    }
+    Ok(pairs)
 }
 
 /// Returns the smallest difference between neighbours, which is positive if the values go the claimed way.

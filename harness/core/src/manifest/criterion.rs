@@ -12,8 +12,9 @@ const KEYS: [&str; 5] = ["within", "at-least", "at-most", "above", "below"];
 /// Reads the criterion of a statistic.
 pub(super) fn criterion(table: &Table<'_>, statistic: &Statistic) -> Option<Criterion> {
     match statistic {
-        Statistic::Bound { .. } => {
-            let high = table.get("slack").map_or(Some(0.0), Node::number)?;
+        Statistic::Bound { upper, .. } => {
+            let given = table.get("slack");
+            let high = given.map_or(Some(0.0), |node| slack(node, *upper))?;
             Some(Criterion {
                 high,
                 ..Criterion::ALL
@@ -27,6 +28,30 @@ pub(super) fn criterion(table: &Table<'_>, statistic: &Statistic) -> Option<Crit
         Statistic::Match(curve_match) => Some(curve_match.tolerance.criterion()),
         _ => interval(table),
     }
+}
+
+/// Reads the slack of a bound. The limit is (1 + slack) × an upper bound, or (1 − slack) × a lower one.
+fn slack(node: Node<'_>, upper: bool) -> Option<f64> {
+    let slack = node.number()?;
+    if !upper && slack >= 1.0 {
+        let message =
+            format!("a lower bound with `slack = {slack}` cannot fail for a positive metric");
+        let note = format!(
+            "the limit is (1 − slack) × the bound; to allow a factor of {}, set `slack = {}`",
+            1.0 + slack,
+            slack / (1.0 + slack)
+        );
+        node.reject(message, note);
+        return None;
+    }
+    if upper && slack <= -1.0 {
+        let message =
+            format!("an upper bound with `slack = {slack}` cannot be met by a positive metric");
+        let note = "the limit is (1 + slack) × the bound; to require half of the bound, set `slack = -0.5`";
+        node.reject(message, note);
+        return None;
+    }
+    Some(slack)
 }
 
 /// Reads exactly one of `within`, `at-least`, `at-most`, `above` and `below`.
@@ -75,8 +100,22 @@ fn within(node: Node<'_>) -> Option<Criterion> {
 
 /// Rejects a criterion that the test's possible values could never meet or never miss.
 pub(super) fn check_attainable(test: &Test, criterion: Criterion, node: Node<'_>) {
-    let Statistic::Value(reading) = &test.statistic else {
-        return;
+    let reading = match &test.statistic {
+        Statistic::Value(reading) => reading,
+        Statistic::Bound { metric, bound, .. } if metric == bound => {
+            let location = KEYS.into_iter().find_map(|key| node.get(key));
+            return reject_own_reference(location.unwrap_or(node), metric);
+        }
+        Statistic::Slope {
+            metric,
+            against: Some(other),
+            x_log,
+            y_log,
+            ..
+        } if metric == other && x_log == y_log => {
+            return reject_own_reference(node.child("against"), metric);
+        }
+        _ => return,
     };
     if !reading.metric.starts_with(ENDED) {
         return;
@@ -104,6 +143,11 @@ pub(super) fn check_attainable(test: &Test, criterion: Criterion, node: Node<'_>
         let note = "an outcome metric is 1 for a cell with that outcome, else 0";
         location.reject(message, note);
     }
+}
+
+fn reject_own_reference(location: Node<'_>, metric: &str) {
+    let message = format!("this test compares `{metric}` with itself, so its result is fixed");
+    location.reject(message, "name another metric");
 }
 
 /// Reads `"mean" | "median" | "surely" | "deterministic" | { share = p } | { violations = p }`.

@@ -464,6 +464,66 @@ fn an_undefined_statistic_gives_the_worst_value_with_a_reason() {
     assert_eq!(infinite, Measured::Number(f64::INFINITY));
 }
 
+fn untested(measured: Measured) -> String {
+    assert!(matches!(measured, Measured::Absent(_)), "{measured:?}");
+    measured.reason()
+}
+
+#[test]
+fn a_gap_in_a_bound_leaves_the_claim_untested_and_names_a_window() {
+    let measure = |window, y: &dyn Fn(u64) -> f64, z: &dyn Fn(u64) -> f64| {
+        let statistic = Statistic::Bound {
+            metric: "y".into(),
+            bound: "z".into(),
+            upper: true,
+            window,
+            combine: Combine::Only,
+        };
+        measure_one(of(statistic), |_| curves(&STEPS, &[("y", y), ("z", z)]))
+    };
+    let ends_early = |step| if step <= 50 { 1.0 } else { f64::NAN };
+    let starts_late = |step| if step == 0 { f64::NAN } else { 1.0 };
+    let all = (0.0, 1.0);
+
+    let reason = untested(measure(all, &|_| 1.5, &ends_early));
+    assert!(
+        reason.contains("`z` is not a number from step 70"),
+        "{reason}"
+    );
+    assert!(reason.contains("`window = [0, 0.5]`"), "{reason}");
+    assert_number(&measure((0.0, 0.5), &|_| 1.5, &ends_early), 0.5);
+
+    let reason = untested(measure(all, &|_| 1.5, &starts_late));
+    assert!(
+        reason.contains("at step 0;") && reason.contains("[0.01, 1]"),
+        "{reason}"
+    );
+    assert_number(&measure((0.01, 1.0), &|_| 1.5, &starts_late), 0.5);
+
+    // A bound that is computed from a diverged run is no excuse, and one that starts at ∞ is no gap.
+    assert!(matches!(
+        measure(all, &ends_early, &ends_early),
+        Measured::Worst(_)
+    ));
+    assert_number(&measure(all, &|_| 0.02, &|step| 1.0 / step as f64), 1.0);
+}
+
+#[test]
+fn a_gap_in_the_x_of_a_slope_leaves_the_claim_untested() {
+    let statistic = Statistic::Slope {
+        metric: "y".into(),
+        against: Some("z".into()),
+        x_log: true,
+        y_log: true,
+        window: (0.01, 1.0),
+        combine: Combine::Only,
+    };
+    let cost = |step| if step <= 50 { step as f64 } else { f64::NAN };
+    let runs = |_: &Cell| curves(&STEPS, &[("y", &|step| step as f64), ("z", &cost)]);
+    let reason = untested(measure_one(of(statistic), runs));
+    assert!(reason.contains("`window = [0.01, 0.5]`"), "{reason}");
+}
+
 #[test]
 fn a_bound_at_zero_or_infinity_is_judged_by_what_it_says() {
     let against = |upper, y: f64, z: f64| {
@@ -483,9 +543,10 @@ fn a_bound_at_zero_or_infinity_is_judged_by_what_it_says() {
     assert_number(&against(true, -0.0, 0.0), 0.0);
     assert_eq!(against(true, 1e-300, 0.0), Measured::Number(infinite));
     assert_eq!(against(true, -1.0, 0.0), Measured::Number(-infinite));
-    assert_number(&against(true, 1.0, infinite), -1.0);
-    assert_number(&against(false, 1.0, -infinite), -1.0);
-    assert!(matches!(against(true, 1.0, -infinite), Measured::Worst(_)));
+    for (upper, bound) in [(true, infinite), (false, -infinite)] {
+        assert!(untested(against(upper, 1.0, bound)).contains("the test cannot fail"));
+        assert!(untested(against(upper, 1.0, -bound)).contains("`z` is infinite"));
+    }
     assert!(matches!(
         against(true, infinite, infinite),
         Measured::Worst(_)

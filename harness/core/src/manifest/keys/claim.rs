@@ -154,7 +154,8 @@ pub(in crate::manifest) static TEST: Form = Form {
              relative excess is measured.", "\"bound\"").with(WITH_LIMITS),
         optional("above", Number, "The lower end, excluded.", "0").with(WITH_LIMITS),
         optional("below", Number, "The upper end, excluded.", "1").with(WITH_LIMITS),
-        optional("slack", Number, "The relative excess allowed over a bound.", "1e-12")
+        optional("slack", Number, "The limit is (1 + slack) × an upper bound, or (1 − slack) × a lower bound, \
+             whose slack must be below 1.", "1e-12")
             .or("0").with(&["metric"]),
         optional("at", Either(&[Words(&["last", "max", "min"]), Table(&AT)]),
             "Where a curve is read.", "{ step = 100 }").or("last").with(READINGS),

@@ -106,6 +106,21 @@ const STATISTICS: &[Slip] = &[
         &[("below = 0.1", "below = 0.1\nslack = 0.1")],
     ),
     (
+        "a lower bound that cannot fail",
+        &[
+            ("at-most = \"loss-bound\"", "at-least = \"loss-bound\""),
+            ("slack = 1e-12", "slack = 1"),
+        ],
+    ),
+    (
+        "an upper bound that cannot be met",
+        &[("slack = 1e-12", "slack = -1")],
+    ),
+    (
+        "a metric as its own bound",
+        &[("at-most = \"loss-bound\"", "at-most = \"loss\"")],
+    ),
+    (
         "a bound that is not recorded",
         &[("at-most = \"loss-bound\"", "at-most = \"loss-bond\"")],
     ),

@@ -139,7 +139,7 @@ pub fn missing_number(part: &Part) -> Option<String> {
         None
     } else if part.smallest.is_infinite() || part.largest.is_infinite() {
         Some(
-            "In some runs, a method diverged or missed its target, or a divisor was exactly 0."
+            "In some runs, a method diverged or missed its target, a value was not a number, or a divisor was exactly 0."
                 .to_owned(),
         )
     } else if has_interval && part.low.is_infinite() && part.high.is_infinite() {

@@ -3,6 +3,7 @@
 use std::borrow::Cow;
 use std::env;
 use std::io::{self, IsTerminal as _, Write as _};
+use std::ops::Range;
 use std::sync::{Mutex, OnceLock, PoisonError};
 
 use anyhow::{Context as _, Result};
@@ -14,6 +15,8 @@ use crate::{call, remedies};
 
 /// The number of spaces between two columns.
 const GAP: usize = 2;
+/// The indentation of the columns that continue a row on another line.
+const CONTINUATION: usize = 4;
 
 /// The progress bars on the terminal, if any are drawn.
 static BARS: Mutex<Option<MultiProgress>> = Mutex::new(None);
@@ -190,6 +193,7 @@ pub(crate) fn unbroken_columns(rows: &[Vec<String>]) -> String {
 /// Like [`columns`], for a given width.
 fn layout(rows: &[Vec<String>], width: usize) -> String {
     let widths = column_widths(rows, width);
+    let bands = bands(&widths, width);
 
     let mut text = String::new();
     for row in rows {
@@ -198,17 +202,38 @@ fn layout(rows: &[Vec<String>], width: usize) -> String {
             .zip(&widths)
             .map(|(entry, width)| wrap(entry, *width))
             .collect();
-        let height = entries.iter().map(Vec::len).max().unwrap_or(1);
-        for line in 0..height {
-            let parts = entries.iter().zip(&widths).map(|(entry, width)| {
-                let part = entry.get(line).map_or("", String::as_str);
-                pad_str(part, width + GAP, Alignment::Left, None)
-            });
-            text.push_str(parts.collect::<String>().trim_end());
-            text.push('\n');
+        for band in &bands {
+            let columns = entries.iter().zip(&widths).take(band.end).skip(band.start);
+            let height = columns.clone().map(|(entry, _)| entry.len()).max();
+            let is_first = band.start == 0;
+            for line in 0..height.unwrap_or(usize::from(is_first)) {
+                let parts = columns.clone().map(|(entry, width)| {
+                    let part = entry.get(line).map_or("", String::as_str);
+                    pad_str(part, width + GAP, Alignment::Left, None)
+                });
+                let indent = " ".repeat(if is_first { 0 } else { CONTINUATION });
+                text.push_str((indent + &parts.collect::<String>()).trim_end());
+                text.push('\n');
+            }
         }
     }
     text
+}
+
+/// Splits the columns into groups that fit a line. The terminal would otherwise break a row inside a number.
+fn bands(widths: &[usize], width: usize) -> Vec<Range<usize>> {
+    let mut bands = Vec::new();
+    let (mut start, mut used) = (0, 0);
+    for (index, column) in widths.iter().enumerate() {
+        // A column that fits on no line, such as one of long paths, gains nothing from a line of its own.
+        if index > start && used + column > width && CONTINUATION + column <= width {
+            bands.push(start..index);
+            (start, used) = (index, CONTINUATION);
+        }
+        used += column + GAP;
+    }
+    bands.push(start..widths.len());
+    bands
 }
 
 /// Returns the width of each column. The widest ones shrink until the table fits, as far as their words allow.
@@ -353,6 +378,19 @@ mod tests {
         assert_eq!(
             layout(&rows, 26),
             "  C1  one two   [1.25,2.5]\n      three\n      four\n  C2  five      6\n"
+        );
+    }
+
+    #[test]
+    fn columns_that_cannot_shrink_continue_on_another_line() {
+        let row = |texts: [&str; 3]| texts.map(str::to_owned).to_vec();
+        let rows = [
+            row(["learning_rate", "method", "loss"]),
+            row(["0.1", "a_long_name", "0.1234"]),
+        ];
+        assert_eq!(
+            layout(&rows, 28),
+            "learning_rate  method\n    loss\n0.1            a_long_name\n    0.1234\n"
         );
     }
 

@@ -88,7 +88,8 @@ pub(crate) fn fitted(table: &SweepTable, verbose: bool) -> (String, usize) {
     while !rest.is_empty() && (verbose || blocks.len() < MAX_BLOCKS) {
         let count = (2..=rest.len()).rfind(|count| fits(&block(&rest[..*count])));
         let (first, others) = rest.split_at(count.unwrap_or(1));
-        blocks.push(block(first));
+        // Beside long names, even one metric may not fit.
+        blocks.push(output::columns(&table.texts(first)));
         rest = others;
     }
 

@@ -6,6 +6,12 @@ use serde::Serialize;
 #[derive(Serialize)]
 pub(crate) struct Regression<'a> {
     pub(crate) bench: &'a str,
+    /// The paper whose benchmark it is.
+    pub(crate) paper: &'a str,
+    /// The day of the later revision.
+    pub(crate) date: &'a str,
+    /// The first recorded release that has the later revision, if there is one.
+    pub(crate) release: Option<&'a str>,
     /// The processor of both times. An instruction count has none.
     pub(crate) cpu: Option<&'a str>,
     pub(crate) before: f64,

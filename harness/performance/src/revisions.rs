@@ -3,6 +3,7 @@
 mod charts;
 mod row;
 
+use std::cmp::Reverse;
 use std::collections::BTreeMap;
 use std::path::Path;
 
@@ -228,10 +229,11 @@ impl<'a> PaperHistory<'a> {
 }
 
 /// Returns the regressions of today's benchmarks, each with its narrowest range of commits: between neighbouring
-/// revisions, or since the baseline if none of those steps is one.
+/// revisions, or since the baseline if none of those steps is one. A paper's newest come first.
 pub(crate) fn regressions<'a>(papers: &Histories<'a>) -> Vec<Regression<'a>> {
     let mut regressions = Vec::new();
     for history in papers.values() {
+        let first = regressions.len();
         for (_, series) in &history.benchmarks {
             let Some(Some(last)) = series.last() else {
                 continue;
@@ -247,7 +249,13 @@ pub(crate) fn regressions<'a>(papers: &Histories<'a>) -> Vec<Regression<'a>> {
                     && change.is_regression()
                 {
                     let newest = before.ratio.map(|ratio| 1.0 / ratio.0[0]);
-                    regressions.push(regression(after.row, &before.row.revision, change, newest));
+                    regressions.push(regression(
+                        history,
+                        after.row,
+                        &before.row.revision,
+                        change,
+                        newest,
+                    ));
                     is_located |= start.map_or(index + 1 == series.len(), |start| index > start);
                 }
             }
@@ -256,22 +264,36 @@ pub(crate) fn regressions<'a>(papers: &Histories<'a>) -> Vec<Regression<'a>> {
                 && since.is_regression()
                 && !is_located
             {
-                regressions.push(regression(last.row, baseline, since, Some(since.0[0])));
+                regressions.push(regression(
+                    history,
+                    last.row,
+                    baseline,
+                    since,
+                    Some(since.0[0]),
+                ));
             }
         }
+        regressions[first..].sort_by_key(|it| Reverse(history.position(it.commits[1])));
     }
     regressions
 }
 
 /// Describes a row's change since the revision `older`.
 fn regression<'a>(
+    history: &PaperHistory<'a>,
     row: &'a Row,
     older: &'a str,
     change: Ratio,
     newest: Option<f64>,
 ) -> Regression<'a> {
+    let revisions = history.revisions.iter().copied();
+    let mut later = revisions.skip_while(|other| other.revision != row.revision);
+    let release = later.find(|other| other.is_release());
     Regression {
         bench: &row.bench,
+        paper: row.split().0,
+        date: &row.date,
+        release: release.map(|other| other.version.as_str()),
         cpu: Some(&row.cpu),
         // The older row may come from another machine.
         before: row.seconds / change.0[0],

@@ -1,6 +1,7 @@
 //! The top of the front page: a row for each timed paper, and the known slowdowns.
 
 use std::collections::BTreeSet;
+use std::fs;
 use std::path::Path;
 
 use serde::{Deserialize, Serialize};
@@ -20,8 +21,8 @@ pub(crate) struct Summary<'a> {
     revisions: Vec<&'a str>,
     slowdowns: Vec<Slowdown>,
     peers: Vec<Compared<'a>>,
-    /// Whether the folder has a page of other measurements.
-    has_measurements: bool,
+    /// The heading and the anchor of each section on the page of other measurements.
+    measurements: Vec<(String, String)>,
 }
 
 #[derive(Serialize)]
@@ -101,9 +102,22 @@ impl<'a> Summary<'a> {
             revisions: newest.into_iter().map(|row| row.version.as_str()).collect(),
             slowdowns,
             peers,
-            has_measurements: folder.join("measurements.md").is_file(),
+            measurements: sections(
+                &fs::read_to_string(folder.join("measurements.md")).unwrap_or_default(),
+            ),
         })
     }
+}
+
+/// Returns the second-level headings of a Markdown page, each with GitHub's anchor.
+fn sections(page: &str) -> Vec<(String, String)> {
+    let headings = page.lines().filter_map(|line| line.strip_prefix("## "));
+    let sections = headings.map(|heading| {
+        let mut anchor = heading.to_lowercase().replace(' ', "-");
+        anchor.retain(|c| c.is_alphanumeric() || matches!(c, '-' | '_'));
+        (heading.to_owned(), anchor)
+    });
+    sections.collect()
 }
 
 /// Returns the processors of a paper's current figures, or one empty name if it has none.

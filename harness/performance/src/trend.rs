@@ -158,6 +158,9 @@ impl Trend {
                     let before = after * ratio;
                     regressions.push(Regression {
                         bench,
+                        paper: bench.split('/').next().unwrap_or_default(),
+                        date: &pair[1][0].date,
+                        release: None,
                         cpu: None,
                         before: before.round(),
                         after,

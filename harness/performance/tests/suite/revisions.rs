@@ -85,8 +85,7 @@ fn a_regression_is_listed_with_its_commits() {
         .iter()
         .find(|(name, _)| *name == "regressions.md")
         .expect("a page");
-    let row =
-        "| toy/a | 1.00 s | 2.00 s | 2.00× [1.60, 2.50] | `aaaaaaaaaa..bbbbbbbbbb` | 1.60× | Toy |";
+    let row = "| toy/a | 0.2 (2026-01-30) | 1.00 s | 2.00 s | 2.00× [1.60, 2.50] | `aaaaaaaaaa..bbbbbbbbbb` | 1.60× | Toy |";
     assert!(page.contains(row) && !page.contains("resized"), "{page}");
 }
 
@@ -185,7 +184,7 @@ vague/a,2026-01-31,0000,1,1,1,1,8,Toy,1.1.0
         render_folder(&input, folder.path(), &["toy", "calm", "new"]).expect("valid files");
     let page = &report.files[0].1;
     for part in [
-        "| – | 1.50× [1.40, 1.60] | – | 2.00× [1.18, 3.39] since 1.0.0 | [**Yes**](regressions.md), in 1 of 2 benchmarks |",
+        "| – | 1.50× [1.40, 1.60] | – | 2.00× [1.18, 3.39] since 1.0.0 | [**Yes**](regressions.md#toy), in 1 of 2 benchmarks |",
         "| – | – | – | 0.25× [0.19, 0.32] since 1.0.0 | No |",
         "| toy | – | 0.25× | – | – | not measured |",
         "| new | – | – | – | – | not measured |",
@@ -324,7 +323,7 @@ toy/fixed,2026-01-31,cccc,1,0.5,0.5,0.5,6,Toy,,cccc,1,1,1
     let files = report(table, &[]).files;
     let front = &files[0].1;
     assert!(
-        front.contains("| – | [Accepted](regressions.md)"),
+        front.contains("| – | [Accepted](regressions.md#toy)"),
         "{front}"
     );
     let (_, page) = files

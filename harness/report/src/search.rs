@@ -5,7 +5,11 @@
 use std::cmp::Reverse;
 
 use harness_core::claims::Claim;
-use harness_core::manifest::{Answers, Manifest, Piece, Sentence};
+use harness_core::manifest::{Answers, Manifest, Piece, Quantity, Sentence};
+
+use crate::page::{fill_in_numbers, typeset};
+use crate::results::Results;
+use crate::templates::escape_markdown;
 
 /// Replacements applied in order to lower-case text and queries. They remove accents, spell out Greek
 /// letters, and map American and British spellings to one form.
@@ -82,7 +86,8 @@ pub fn name_terms(manifest: &Manifest) -> String {
 
 /// Returns the indexed words of a paper, each preceded by a space.
 pub fn paper_terms(manifest: &Manifest) -> String {
-    passage_terms(&[names(manifest), summary(manifest), answers(manifest)].concat())
+    let answers = answers(manifest).map(|sentence| without_numbers("Evidence", sentence));
+    passage_terms(&[names(manifest), summary(manifest), answers.collect()].concat())
 }
 
 /// Returns the indexed words of a claim, each preceded by a space.
@@ -94,18 +99,31 @@ pub fn claim_terms(manifest: &Manifest, claim: &Claim) -> String {
 }
 
 /// Returns all the indexed text of a paper and its claims, with the most informative passages first.
-pub fn passages(manifest: &Manifest) -> Vec<Passage> {
+/// A sentence whose numbers these results lack is left out, as on the paper's page.
+pub fn passages(results: &Results<'_>) -> Vec<Passage> {
+    let manifest = results.manifest;
+    let answers = answers(manifest).filter_map(|sentence| fill_in_numbers(results, sentence));
+    let answers = answers.map(|text| Passage::new("Evidence", &typeset(&escape_markdown(&text))));
     let claims = manifest.claims.iter();
     let claims = claims.map(|claim| Passage::new(&format!("Claim {}", claim.id), &claim.says));
     let mut all = [
         names(manifest),
         summary(manifest),
         claims.collect(),
-        answers(manifest),
+        answers.collect(),
     ]
     .concat();
     all.retain(|passage| !passage.text.is_empty());
     all
+}
+
+/// Returns whether the numbers of a paper's [`passages`] need the tables of its report.
+pub fn passages_quote_tables(manifest: &Manifest) -> bool {
+    answers(manifest).any(|sentence| {
+        let sentence = sentence.resolved(manifest);
+        let mut quantities = sentence.quantities();
+        quantities.any(|quantity| matches!(quantity, Quantity::Last { .. }))
+    })
 }
 
 /// Returns the text that names a paper.
@@ -137,12 +155,9 @@ fn summary(manifest: &Manifest) -> Vec<Passage> {
 }
 
 /// Returns each sentence of a paper's answers.
-fn answers(manifest: &Manifest) -> Vec<Passage> {
+fn answers(manifest: &Manifest) -> impl Iterator<Item = &Sentence> {
     let answers = manifest.paper.answers.iter().flat_map(Answers::all);
-    let sentences = answers.flat_map(|answer| &answer.says);
-    sentences
-        .map(|sentence| without_numbers("Evidence", sentence))
-        .collect()
+    answers.flat_map(|answer| &answer.says)
 }
 
 /// Replaces the measured numbers of a sentence, which are not indexed, by ellipses.

@@ -90,15 +90,16 @@ function searchPapers(form) {
   const [count, link] = form.querySelector(".count").children;
 
   watch(form, ({ text }, query) => {
+    const matching = claims => claims.split("|").filter(terms => terms && query.matches(terms)).length;
     const ranked = cards.map(card => ({
       card,
       isNamed: query.matches(card.dataset.names),
       isSummarised: query.matches(card.dataset.terms),
-      claims: card.dataset.claims.split("|").filter(terms => terms && query.matches(terms)).length,
+      claims: matching(card.dataset.claims),
     }));
     ranked.sort((a, b) => b.isNamed - a.isNamed || b.isSummarised - a.isSummarised || b.claims - a.claims);
     const found = ranked.filter(paper => paper.isSummarised || paper.claims);
-    const claims = found.reduce((sum, paper) => sum + paper.claims, 0);
+    const claims = found.reduce((sum, paper) => sum + paper.claims, matching(form.dataset.otherClaims));
 
     const isSearch = !query.isBlank;
     document.body.classList.toggle("searched", isSearch);
@@ -146,6 +147,7 @@ function filterClaims(form, list) {
 
 const FONT = "14px Helvetica,Arial,sans-serif";
 const LINE_HEIGHT = 16;
+const LABEL_GAP = 10;
 const STYLE = `.chart{font:${FONT};color:#1f2328}.chart text{fill:currentColor}
 .c0{color:#0072b2}.c1{color:#c04a00}.c2{color:#007d5b}.c3{color:#b04a8c}.c4{color:#9a6b00}.c5{color:#2b7fb8}.c6{color:#857500}.c7{color:#444}
 .chart .grid{stroke:#8884;fill:none}.chart .curve{fill:none;stroke:currentColor;stroke-width:2}
@@ -197,6 +199,16 @@ const ruler = Object.assign(document.createElement("canvas").getContext("2d"), {
 
 /** Returns the width of the widest of these labels. */
 const widest = labels => Math.ceil(Math.max(0, ...labels.map(label => ruler.measureText(label).width)));
+
+/** Keeps every n-th tick, counted from the last, with the smallest n at which the labels do not touch. */
+function thinned(values, position, label) {
+  const areApart = (one, other) =>
+    Math.abs(position(one) - position(other)) >= (widest([label(one)]) + widest([label(other)])) / 2 + LABEL_GAP;
+  for (let stride = 1; ; stride++) {
+    const kept = values.filter((_, index) => (values.length - 1 - index) % stride === 0);
+    if (kept.slice(1).every((value, index) => areApart(kept[index], value))) return kept;
+  }
+}
 
 /** Breaks a label into lines of at most this width. */
 function wrapped(label, width) {
@@ -250,10 +262,8 @@ function draw(layers, chosen, width) {
 
   const dots = [];
   const parts = [];
-  // Named positions are labelled from the last one backwards, as many as fit.
-  const stride = Math.ceil(70 * x_names?.length / (right - left));
-  const named = x_names?.map((_, index) => index).filter(index => (x_names.length - 1 - index) % stride === 0 && index >= xs[0]);
-  for (const value of named ?? xTicks) {
+  const named = x_names?.map((_, index) => index).filter(index => index >= xs[0]);
+  for (const value of thinned(named ?? xTicks, x, xText)) {
     parts.push(`<path class="grid" d="M${x(value).toFixed(1)} ${top}V${bottom}"/><text x="${x(value).toFixed(1)}" y="${bottom + 18}" text-anchor="middle">${escaped(xText(value))}</text>`);
   }
   for (const value of yTicks) {

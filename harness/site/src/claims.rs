@@ -44,7 +44,7 @@ pub(crate) struct ClaimRow<'a> {
     report: String,
     says: String,
     /// Its words in the search index.
-    terms: String,
+    pub(crate) terms: String,
     is_revised: bool,
     is_withdrawn: bool,
     /// The claim that superseded it.

@@ -1,4 +1,5 @@
-//! Renders code blocks, whose lines wrap under their own indentation on a narrow screen.
+//! Renders code blocks, whose lines wrap under their own indentation on a narrow screen. Diagrams and terminal
+//! output scroll instead.
 
 use std::fmt::Write as _;
 
@@ -14,10 +15,10 @@ pub(crate) fn source_page(path: &str, text: &str) -> String {
 
 /// Returns the HTML of a code block in this language.
 pub(crate) fn block(language: &str, text: &str) -> String {
-    // A wrapped diagram is unreadable, so it scrolls, also by keyboard.
-    if text.contains(|c| ('─'..='╿').contains(&c)) {
+    // `tabindex` allows scrolling by keyboard.
+    if depends_on_alignment(language, text) {
         let text = escaped(text);
-        return format!("<pre class=\"diagram\" tabindex=\"0\"><code>{text}</code></pre>\n");
+        return format!("<pre class=\"aligned\" tabindex=\"0\"><code>{text}</code></pre>\n");
     }
 
     let class = if language == "sh" { "commands" } else { "code" };
@@ -29,6 +30,16 @@ pub(crate) fn block(language: &str, text: &str) -> String {
         html.extend([&line_html(line, indent), "\n</span>"]);
     }
     html + "</code></pre>\n"
+}
+
+/// Returns whether wrapping would make a block unreadable: it is a diagram, a terminal session, or text in columns.
+fn depends_on_alignment(language: &str, text: &str) -> bool {
+    let is_output = |line: &str| {
+        let before_comment = line.split("  # ").next().unwrap_or_default();
+        line.starts_with("$ ") || before_comment.trim().contains("  ")
+    };
+    let is_plain = matches!(language, "" | "text" | "console");
+    text.contains(|c| ('─'..='╿').contains(&c)) || is_plain && text.lines().any(is_output)
 }
 
 /// Escapes a line, and marks a comment at its end together with the spaces that align it.
@@ -54,6 +65,19 @@ mod tests {
     fn a_source_page_contains_the_fences_of_its_file() {
         let page = source_page("a.rs", "/*\n```\n*/\n");
         assert_eq!(page, "# `a.rs`\n\n``````rust\n/*\n```\n*/\n``````\n");
+    }
+
+    #[test]
+    fn only_output_and_diagrams_scroll() {
+        for (language, text, scrolls) in [
+            ("text", "$ run\ndone", true),
+            ("text", "method  loss\nsgd     0.1", true),
+            ("rust", "a ──▶ b", true),
+            ("text", "for x:\n    y ← 1    # one  two", false),
+            ("toml", "a  = 1", false),
+        ] {
+            assert_eq!(block(language, text).contains("aligned"), scrolls, "{text}");
+        }
     }
 
     #[test]

@@ -449,7 +449,9 @@ mod tests {
         ))
         .html;
         assert!(page.contains("class=\"wide stacked\""), "{page}");
-        let row = format!("<tr><td>x</td><td>{long}</td><td data-label=\"Asked\">1</td></tr>");
+        let row = format!(
+            "<tr><td>x</td><td data-label=\"Claim\">{long}</td><td data-label=\"Asked\">1</td></tr>"
+        );
         assert!(page.contains(&row), "{page}");
         let numbers = format!("{}|\n{}|\n{0}|\n", "| 0.123 ".repeat(8), "|-".repeat(8));
         assert!(converted(&numbers).html.contains("stacked"));

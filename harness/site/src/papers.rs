@@ -22,11 +22,11 @@ pub(crate) const OVERVIEW: &str = "reports/README.md";
 /// The table of main claims, with the list of what did not hold.
 pub(crate) const CLAIMS_TABLE: &str = "reports/claims.md";
 
-/// What the lists of papers and claims show of one paper. It takes far less memory than the paper's results.
+/// What the lists of papers and claims show of one paper or race. It takes far less memory than the paper's results.
 #[derive(Debug)]
 pub struct Paper<'a> {
     manifest: &'a Manifest,
-    /// `None` if the paper has no report.
+    /// `None` for a race, and for a paper without a report.
     card: Option<Card>,
     pub(crate) claims: Vec<ClaimRow<'a>>,
 }
@@ -70,6 +70,8 @@ struct Card {
 impl Card {
     fn new(root: &Path, entry: &IndexEntry<'_>) -> Option<Self> {
         let manifest = entry.manifest;
+        let largest = entry.results.values().next_back();
+        let largest = largest.filter(|_| !manifest.has_leaderboard())?;
         let card = harness_report::cards(std::slice::from_ref(entry)).pop()?;
         let [sign, answer, measured] = card_result(entry);
         let image = card.figure.as_ref().and_then(|figure| {
@@ -92,7 +94,7 @@ impl Card {
             name_terms: name_terms(manifest),
             terms: paper_terms(manifest),
             claim_terms: claims.map(|claim| claim_terms(manifest, claim)).collect(),
-            passages: passages(manifest)
+            passages: passages(largest)
                 .into_iter()
                 .map(|passage| (passage.source, markdown::line(&passage.text)))
                 .collect(),
@@ -107,6 +109,8 @@ struct CardsView<'a> {
     groups: Vec<(String, Vec<&'a Card>)>,
     /// The name and page of each race that has a report.
     races: Vec<(String, String)>,
+    /// The indexed words of each claim that belongs to no card.
+    other_claims: Vec<&'a str>,
     has_claims_table: bool,
     has_overview: bool,
     /// The number of papers that have a report, but that the program was built without.
@@ -119,7 +123,10 @@ pub(crate) fn cards(
     root: &Path,
     papers: &[Paper<'_>],
 ) -> Result<String> {
+    let without_card = papers.iter().filter(|paper| paper.card.is_none());
+    let other_claims = without_card.flat_map(|paper| &paper.claims);
     let view = CardsView {
+        other_claims: other_claims.map(|claim| claim.terms.as_str()).collect(),
         groups: groups(papers),
         races: races(root)
             .into_iter()
@@ -134,6 +141,8 @@ pub(crate) fn cards(
 
 /// Returns the cards of the papers that have reports, grouped by topic.
 fn groups<'a>(papers: &'a [Paper<'_>]) -> Vec<(String, Vec<&'a Card>)> {
+    let papers = papers.iter().filter(|it| !it.manifest.has_leaderboard());
+    let papers: Vec<&Paper<'_>> = papers.collect();
     let manifests: Vec<&Manifest> = papers.iter().map(|paper| paper.manifest).collect();
     let mut groups = Vec::new();
     for (heading, indices) in topics(&manifests) {

@@ -82,8 +82,7 @@ impl Tables {
     }
 }
 
-/// Returns the column labels of a stacked table, without those of the leading columns; none for other
-/// tables.
+/// Returns the column labels of a stacked table; none for other tables.
 fn labels(table: &[Event<'_>]) -> Vec<String> {
     let content = table
         .iter()
@@ -106,11 +105,6 @@ fn labels(table: &[Event<'_>]) -> Vec<String> {
             _ => {}
         }
     }
-
-    // The column that names the row needs no label. An untitled column of symbols may precede it.
-    let starts_untitled = names.first().is_some_and(String::is_empty);
-    let unlabelled = 1 + usize::from(starts_untitled);
-    names.iter_mut().take(unlabelled).for_each(String::clear);
     names
 }
 

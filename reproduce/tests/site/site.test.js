@@ -378,7 +378,7 @@ test("nothing is cut off or too small to read on a phone", async () => {
         return own.left < chart.left - 1 || own.right > chart.right + 1;
       };
       return [
-        ...all("html, pre, .wide, .formula").filter(box => box.scrollWidth > box.clientWidth + 1),
+        ...all("html, pre:not(.aligned), .wide, .formula").filter(box => box.scrollWidth > box.clientWidth + 1),
         ...all(".chart text").filter(isOutside),
         // Two thirds of a formula's font size are 12 pixels.
         ...all(".formula math").filter(math => Number(math.style.zoom || 1) < 2 / 3),
@@ -387,6 +387,107 @@ test("nothing is cut off or too small to read on a phone", async () => {
     cut.push(...found.map(text => `${path}: ${text}`));
   }
   assert.deepEqual(cut, []);
+});
+
+test("a search shows the numbers of the passages that it finds", async () => {
+  const page = await open(FRONT);
+  const passages = await page.locator(".topic template").evaluateAll(all =>
+    all.flatMap(template => [...template.content.children].map(passage => passage.textContent)));
+  const evidence = passages.filter(text => text.startsWith("Evidence: "));
+  assert.ok(evidence.filter(text => /\d/.test(text)).length > 30, `${evidence.length} passages`);
+  assert.deepEqual(evidence.filter(text => text.includes("…")), []);
+  await page.getByRole("searchbox").fill("momentum");
+  assert.doesNotMatch(await page.locator(".found").textContent(), /\^…|\{/);
+});
+
+test("a performance chart's file has no interval of zero width", async () => {
+  const page = await open("reports/performance/history.html");
+  const links = await page.locator("details.numbers a[href$='.csv']").evaluateAll(all => all.map(link => link.getAttribute("href")));
+  assert.ok(links.length >= 5);
+  for (const link of links) {
+    const [header, ...rows] = readFileSync(join(SITE, "reports/performance", link), "utf8").trim().split("\n");
+    assert.match(header, /,ratio,low,high$/);
+    for (const [low, high] of rows.map(row => row.split(",").slice(-2))) assert.ok(low + high === "" || Number(low) < Number(high), link);
+  }
+});
+
+test("the list of claims has those of the races", async () => {
+  const page = await open(FRONT);
+  const [, count] = (await page.locator(".count a").textContent()).match(/^List (\d+) claims$/);
+  await page.locator(".count a").click();
+  await page.waitForURL(/site-claims/);
+  assert.equal((await shownClaims(page)).length, Number(count));
+  await page.getByLabel("Verdict").selectOption("not reproduced");
+  assert.ok((await shownClaims(page)).includes("networks P5"));
+  await page.locator(".claims > li[data-paper=networks]:visible").getByRole("link", { name: "P5" }).click();
+  await page.waitForURL(/networks\/claims\/P5/);
+});
+
+test("a regression leads to its own paper's newest slowdown, with its release", async () => {
+  const front = "reports/performance/index.html";
+  const links = await (await open(front)).locator("td a[href*='regressions.html#']").evaluateAll(all =>
+    all.map(link => [link.closest("tr").cells[0].textContent, link.href]));
+  const page = await open(front);
+  for (const [paper, address] of links) {
+    await page.goto(address);
+    assert.equal(await page.locator(":target").textContent(), paper);
+    const rows = await page.locator(":target + * tbody tr").evaluateAll(all => all.map(row => [...row.cells].map(cell => cell.textContent)));
+    assert.ok(rows.length > 0 && rows.every(([name]) => name.startsWith(`${paper}/`)), paper);
+    assert.match(rows[0][1], /^(\d+\.\d+\S*|None yet) \(\d{4}-\d\d-\d\d\)$/);
+    assert.ok(rows.every(row => row[1].slice(-12) <= rows[0][1].slice(-12)), "the newest is first");
+  }
+  await page.goto(pathToFileURL(join(SITE, front)).href);
+  assert.equal(await page.locator("td a[href$='regressions.html']", { hasText: "Yes" }).count(), 0);
+});
+
+test("the performance page leads to LPI-GD's times, whose stacked table names every column and unit", async () => {
+  for (const width of [390, 360]) {
+    const page = await open("reports/performance/index.html", { viewport: { ...PHONE, width } });
+    await page.getByRole("link", { name: "LPI-GD in seconds" }).click();
+    await page.waitForURL(/measurements/);
+    const cells = await page.locator(":target ~ .stacked tbody tr").first().locator("td").evaluateAll(all =>
+      all.map(cell => getComputedStyle(cell, "::before").content.replaceAll('"', "") + cell.textContent));
+    assert.match(cells[0], /^Samples ?: 1,000$/);
+    for (const cell of cells.slice(1)) assert.match(cell, /, ms ?: \d/);
+  }
+});
+
+test("terminal output scrolls on a phone, and pseudo-code wraps", async () => {
+  const size = (page, text) => page.locator("pre", { hasText: text }).first().evaluate(block =>
+    ({ lines: new Set([...block.querySelector("code").getClientRects()].map(box => Math.round(box.top))).size, written: block.textContent.trimEnd().split("\n").length, scrolls: block.scrollWidth > block.clientWidth }));
+  const output = await size(await open(FRONT, { viewport: PHONE }), "$ just reproduce");
+  assert.deepEqual(output, { ...output, lines: output.written, scrolls: true });
+  assert.equal((await size(await open(PAPER, { viewport: PHONE }), "←")).scrolls, false);
+});
+
+test("no two labels of a chart's x axis overlap on a phone", async () => {
+  const paths = [...await papers(await open(FRONT)), "reports/performance/history.html"];
+  const page = await open(FRONT, { viewport: PHONE });
+  let charts = 0;
+  for (const path of paths) {
+    await page.goto(pathToFileURL(join(SITE, path)).href);
+    const overlaps = await page.evaluate(async () => {
+      await Promise.all([...document.querySelectorAll("details.numbers")].map(details => new Promise(resolve => {
+        details.addEventListener("toggle", resolve);
+        details.open = true;
+      })));
+      return [...document.querySelectorAll("svg.chart")].map(chart => {
+        const labels = [...chart.querySelectorAll(".grid + text[text-anchor=middle]")];
+        const boxes = labels.map(label => label.getBoundingClientRect());
+        return labels.filter((_, index) => index > 0 && boxes[index].left < boxes[index - 1].right).map(label => label.textContent);
+      });
+    });
+    charts += overlaps.length;
+    assert.deepEqual(overlaps.flat(), [], path);
+  }
+  assert.ok(charts > 30, `${charts} charts`);
+});
+
+test("a test's page has its rows in numeric order", async () => {
+  const page = await open("reports/paper/sparsified-sgd/claims/N2.html");
+  const names = await page.locator("#numbers ~ div").first().locator("tbody td:first-child").allTextContents();
+  const accuracies = names.filter(name => /^one coordinate, 1/.test(name)).map(name => Number(name.split(/=\s/)[1]));
+  assert.deepEqual(accuracies, [16, 64, 256]);
 });
 
 test("formulas are typeset with the font of the site", async () => {

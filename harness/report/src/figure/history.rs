@@ -72,11 +72,26 @@ fn to_csv(revisions: &[String], lines: &[(String, Vec<Point>)]) -> Vec<u8> {
     let header = ["line", "revision", "ratio", "low", "high"];
     let mut rows = vec![header.map(str::to_owned).to_vec()];
     for (name, points) in lines {
-        for (index, numbers) in points {
-            let mut row = vec![name.clone(), revisions[*index].clone()];
-            row.extend(numbers.map(csv::number));
+        for (index, [ratio, low, high]) in points {
+            let mut row = vec![name.clone(), revisions[*index].clone(), csv::number(*ratio)];
+            // Equal ends mean that the point has no interval, not that it is exact.
+            let ends = [*low, *high].map(|end| (low < high).then(|| csv::number(end)));
+            row.extend(ends.map(Option::unwrap_or_default));
             rows.push(row);
         }
     }
     csv::write_texts(rows)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_point_without_an_interval_has_empty_cells() {
+        let lines = [("a".to_owned(), vec![(0, [1.5; 3]), (1, [1.5, 1.25, 1.75])])];
+        let text = to_csv(&["old".to_owned(), "new".to_owned()], &lines);
+        let expected = "line,revision,ratio,low,high\na,old,1.5,,\na,new,1.5,1.25,1.75\n";
+        assert_eq!(String::from_utf8_lossy(&text), expected);
+    }
 }

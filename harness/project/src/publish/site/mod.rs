@@ -8,13 +8,13 @@ use std::path::{Path, PathBuf};
 
 use anyhow::Result;
 use harness_core::Size;
-use harness_report::numbers;
+use harness_report::{numbers, passages_quote_tables};
 use harness_scheduler::par_map;
 use harness_site::{Paper, Pictures};
 
 use self::stamp::{Inputs, SHARED, section, source};
 use crate::error::usage_error;
-use crate::publish::overview::{documents, entry, listed as listed_papers};
+use crate::publish::overview::{documents, entry};
 use crate::publish::performance;
 use crate::publish::render::redraw_all;
 use crate::records::committed::committed_folder;
@@ -135,11 +135,13 @@ fn build(
 
     let front = fs::read_to_string(root.join("README.md")).unwrap_or_default();
     let kept_sections: BTreeSet<String> = kept.iter().map(|name| section(name)).collect();
-    let loaded = par_map(listed_papers(&papers), |paper| {
+    let loaded = par_map(&papers, |paper| {
         let slug = paper.slug();
         let is_built =
             !kept_sections.contains(slug) || front.contains(&format!("/{slug}/figures/"));
-        let drawn = if is_built { drawn } else { Drawn::None };
+        // A race is loaded for the list of claims.
+        let is_drawn = is_built && !paper.manifest.has_leaderboard();
+        let drawn = if is_drawn { drawn } else { Drawn::None };
         load(project, root, paper, drawn)
     });
 
@@ -174,7 +176,8 @@ fn load<'a>(
         Drawn::ReportsWithPages => root.join(report(size)).join("README.md").is_file(),
         Drawn::None => false,
     };
-    let entry = entry(project, paper, &is_drawn)?;
+    let needs_tables = passages_quote_tables(&paper.manifest);
+    let entry = entry(project, paper, &|size| needs_tables || is_drawn(size))?;
 
     let mut pictures = Pictures::new();
     for (&size, results) in entry.results.iter().filter(|(size, _)| is_drawn(**size)) {

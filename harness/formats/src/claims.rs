@@ -151,13 +151,14 @@ pub fn part_range(part: &Part) -> Option<[f64; 2]> {
     is_range.then_some([part.low, part.high])
 }
 
-/// The warnings of each claim, by id.
+/// The warnings or the marks of each claim, by id.
 pub type Warnings = std::collections::BTreeMap<String, Vec<String>>;
 
 /// Builds a run's table `parts`, which has a column for each axis of the groups, and for each kind of interval.
 pub fn typed_parts<'a>(
     claims: impl IntoIterator<Item = &'a Finding>,
     warnings: &Warnings,
+    marks: &Warnings,
 ) -> DataFrame {
     FrameBuilder::new(&part_rows(claims))
         .text("claim", |(claim, ..)| claim.claim.as_str())
@@ -172,6 +173,7 @@ pub fn typed_parts<'a>(
         .float("margin", |(.., part)| part.margin)
         .text("state", |(.., part)| part.state.name())
         .lines("warnings", |(claim, ..)| warnings.get(&claim.claim))
+        .lines("marks", |(claim, ..)| marks.get(&claim.claim))
         .finish()
 }
 
@@ -194,12 +196,21 @@ fn part_rows<'a>(
     rows
 }
 
-/// Builds the table `parts`, with the `warnings` of each claim.
-pub fn parts<'a>(claims: impl IntoIterator<Item = &'a Finding>, warnings: &Warnings) -> DataFrame {
+/// Builds the table `parts`, with the `warnings` and `marks` of each claim.
+pub fn parts<'a>(
+    claims: impl IntoIterator<Item = &'a Finding>,
+    warnings: &Warnings,
+    marks: &Warnings,
+) -> DataFrame {
     let rows = part_rows(claims);
     let claims = || rows.iter().map(|(claim, ..)| claim);
     let parts = || rows.iter().map(|(.., part)| part);
-    let lines = claims().map(|claim| Some(warnings.get(&claim.claim)?.join("\n")));
+    let lines = |name, texts: &Warnings| {
+        column(
+            name,
+            claims().map(|claim| Some(texts.get(&claim.claim)?.join("\n"))),
+        )
+    };
     table(vec![
         column("claim", claims().map(|claim| claim.claim.as_str())),
         column("verdict", claims().map(|claim| claim.verdict.name())),
@@ -212,6 +223,7 @@ pub fn parts<'a>(claims: impl IntoIterator<Item = &'a Finding>, warnings: &Warni
         column("high", parts().map(|part| part.high)),
         column("margin", parts().map(|part| part.margin)),
         column("state", parts().map(|part| part.state.name())),
-        column("warnings", lines),
+        lines("warnings", warnings),
+        lines("marks", marks),
     ])
 }

@@ -29,6 +29,7 @@ mod own_data;
 mod page;
 mod provenance;
 mod published;
+mod quoted;
 mod reservations;
 mod results;
 mod search;
@@ -77,7 +78,8 @@ pub use page::{
 pub use provenance::{PROVENANCE_FILE, Provenance, Verified};
 pub use results::{Context, JudgedClaim, Report, Results, file_stem};
 pub use search::{
-    Passage, SEARCH_REPLACEMENTS, SearchHit, claim_terms, name_terms, paper_terms, passages, search,
+    Passage, SEARCH_REPLACEMENTS, SearchHit, claim_terms, name_terms, paper_terms, passages,
+    passages_quote_tables, search,
 };
 pub use second_run::SecondRun;
 pub use splice::{SpliceError, splice};

@@ -212,6 +212,8 @@ pub struct Results<'a> {
     pub claims: Vec<JudgedClaim>,
     /// The results of the paper's other runs.
     pub evidence: Arc<Evidence>,
+    /// The claims evaluated under other root seeds, if they were.
+    pub other_seeds: Option<Arc<JudgedSeeds>>,
     /// The source file of each experiment's code, relative to the project's root, by the name in `runs`. The pages
     /// name those that are given.
     pub source_files: BTreeMap<String, String>,
@@ -269,6 +271,7 @@ impl<'a> Results<'a> {
             claims: claims.collect(),
             report,
             evidence: Arc::clone(&context.evidence),
+            other_seeds: context.other_seeds.clone(),
             source_files: BTreeMap::new(),
         }
     }
@@ -287,6 +290,7 @@ impl<'a> Results<'a> {
             report: Report::default(),
             claims: claims.collect(),
             evidence: Arc::clone(&self.evidence),
+            other_seeds: None,
             source_files: BTreeMap::new(),
         })
     }

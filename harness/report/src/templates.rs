@@ -1,7 +1,7 @@
 //! The embedded templates of pages and figures.
 
 use minijinja::syntax::SyntaxConfig;
-use minijinja::{AutoEscape, Environment, Template, UndefinedBehavior, Value};
+use minijinja::{AutoEscape, Environment, State, Template, UndefinedBehavior, Value};
 
 use std::fmt::Display;
 use std::sync::LazyLock;
@@ -74,6 +74,16 @@ fn compile() -> Result<Environment<'static>, minijinja::Error> {
     environment.add_filter("anchor", |text: String| anchor(&text));
     environment.add_filter("quote", |text: String| quote(&text));
 
+    environment.add_filter(
+        "qualifies",
+        |state: &mut State<'_, '_>, text: String, topic: String| {
+            state
+                .get_or_insert_extension(Marked::new())
+                .push((topic, text.clone()));
+            text
+        },
+    );
+
     // A template is compiled on first use, because one report needs only half of them.
     environment.set_loader(|name| Ok(source(name).map(|text| macros(name).concat() + text)));
     Ok(environment)
@@ -82,6 +92,20 @@ fn compile() -> Result<Environment<'static>, minijinja::Error> {
 /// Fills a template. Pages spell the command of a clone as the manual does, although stored files name Cargo's alias.
 pub(crate) fn render(name: &str, values: Value) -> Result<String, ReportError> {
     fill(&environment()?.get_template(name).map_err(error)?, values)
+}
+
+/// The topic and the Markdown of each passage that a template passes through the filter `qualifies`.
+pub(crate) type Marked = Vec<(String, String)>;
+
+/// Fills a template, and returns only its marked passages.
+pub(crate) fn marked(name: &str, values: Value) -> Result<Marked, ReportError> {
+    let template = environment()?.get_template(name).map_err(error)?;
+    let captured = template.render_captured(values).map_err(error)?;
+    Ok(captured
+        .state()
+        .get_extension::<Marked>()
+        .cloned()
+        .unwrap_or_default())
 }
 
 /// Like [`render`], for the template of a page that another crate supplies.

@@ -146,6 +146,7 @@ impl PaperRun {
             report: self.report.clone(),
             claims: self.claims.clone(),
             evidence: Arc::clone(&self.evidence),
+            other_seeds: None,
             source_files: BTreeMap::new(),
         }
     }

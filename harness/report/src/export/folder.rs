@@ -12,7 +12,7 @@ const STAGING: &str = ".export.tmp";
 /// The file with the digests of the exported files. A later export replaces only files that still have one of them.
 const DIGESTS: &str = ".export.b3";
 
-/// Writes exported files into a folder that holds nothing else. A failure leaves the folder as it was,
+/// Writes exported files into an empty folder, or over an earlier export. A failure leaves the folder as it was,
 /// and the next call completes the work of a killed process.
 ///
 /// # Errors
@@ -77,14 +77,34 @@ fn create_parent(path: &Path) -> std::io::Result<()> {
     path.parent().map_or(Ok(()), fs::create_dir_all)
 }
 
-/// Checks that a folder is empty, or holds only an export whose files have one of the `earlier` digests.
+/// Returns whether a file, or any file below a folder, has one of these digests.
+fn is_exported(path: &Path, digests: &str) -> bool {
+    match fs::symlink_metadata(path) {
+        Ok(found) if found.is_dir() => {
+            let mut entries = fs::read_dir(path).into_iter().flatten().flatten();
+            entries.any(|entry| is_exported(&entry.path(), digests))
+        }
+        Ok(found) if found.is_file() => {
+            fs::read(path).is_ok_and(|bytes| digests.contains(&digest(&bytes)))
+        }
+        _ => false,
+    }
+}
+
+/// Checks that a folder is empty, or holds an export whose files have one of the `earlier` digests.
+///
+/// What users derive from an export, such as the output of LaTeX, may lie beside it and is never touched. A file of the
+/// earlier export that this one would not renew may not, because it would pass for a current one.
 fn check_contents(folder: &Path, files: &Files, earlier: &str) -> Result<(), ReportError> {
     let expected: BTreeSet<&str> = files
         .keys()
         .filter_map(|name| name.split('/').next())
         .collect();
     let mut entries = fs::read_dir(folder).into_iter().flatten().flatten();
-    let is_other = |name: &str| !expected.contains(name) && !name.starts_with('.');
+    let is_other = |name: &str| {
+        let is_foreign = !expected.contains(name) && !name.starts_with('.');
+        is_foreign && (earlier.is_empty() || is_exported(&folder.join(name), earlier))
+    };
     if entries.any(|entry| is_other(&entry.file_name().to_string_lossy())) {
         return Err(ReportError::Foreign {
             path: folder.to_owned(),
@@ -144,6 +164,30 @@ mod tests {
         export("newer").expect_err("an edited file");
         assert_eq!(fs::read(folder.join("a")).expect("a file"), b"new");
         assert_eq!(fs::read(folder.join("b/c")).expect("a file"), b"edited");
+    }
+
+    #[test]
+    fn derived_files_may_lie_beside_an_export_but_not_another_export() {
+        let folder = tempfile::tempdir().expect("a folder");
+        let folder = folder.path();
+        write_export(folder, &files(&["main.tex", "b/c"], "old")).expect("an export");
+        fs::create_dir(folder.join("build")).expect("a folder");
+        let derived = [
+            "main.aux",
+            "main.synctex.gz",
+            "texput.log",
+            "build/main.pdf",
+        ];
+        for name in derived {
+            fs::write(folder.join(name), name).expect("a file");
+        }
+
+        write_export(folder, &files(&["main.tex", "b/c"], "new")).expect("a later export");
+        assert_eq!(fs::read(folder.join("main.tex")).expect("a file"), b"new");
+        for name in derived {
+            assert_eq!(fs::read(folder.join(name)).expect("kept"), name.as_bytes());
+        }
+        write_export(folder, &files(&["main.tex"], "newer")).expect_err("`b` would be outdated");
     }
 
     #[test]

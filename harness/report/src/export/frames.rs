@@ -8,7 +8,7 @@ use harness_formats::summaries::Summary;
 use harness_formats::{csv, parquet};
 use polars::prelude::DataFrame;
 
-use super::{Format, claim_tables};
+use super::{Format, QUALIFICATIONS, claim_tables, notes};
 use crate::files::Files;
 use crate::frames::row_axes;
 use crate::results::Results;
@@ -51,10 +51,11 @@ impl Results<'_> {
         finish_with_summary(frame, |(.., row)| row.y)
     }
 
-    /// Encodes [`Self::frames`] as CSV or Parquet files; none for another format.
+    /// Encodes [`Self::frames`] and the qualifications as CSV or Parquet files; none for another format.
     pub fn frame_files(&self, format: Format) -> Result<Files, ReportError> {
         let mut files = Files::new();
-        for (name, frame) in self.frames() {
+        let qualifications = (QUALIFICATIONS, notes::frame(&notes::notes(self, false)?));
+        for (name, frame) in self.frames().into_iter().chain([qualifications]) {
             let (extension, bytes) = match format {
                 Format::Parquet => ("parquet", parquet::write([frame])?),
                 Format::Csv => ("csv", csv::write_export([frame])),

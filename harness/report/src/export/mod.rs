@@ -3,6 +3,7 @@
 mod folder;
 mod frames;
 pub mod latex;
+mod notes;
 mod ro_crate;
 
 use std::path::Path;
@@ -18,6 +19,7 @@ use minijinja::{Value, context};
 use polars::prelude::DataFrame;
 
 pub use self::folder::write_export;
+use self::notes::Note;
 pub use self::ro_crate::RoCrate;
 use crate::files::{Files, write_atomically};
 use crate::kind::ReportKind;
@@ -27,6 +29,9 @@ use crate::results::Results;
 use crate::templates;
 use harness_formats::error::ReportError;
 use harness_formats::{claims, csv, json, parquet, runs};
+
+/// The name of the table with everything that qualifies the verdicts.
+const QUALIFICATIONS: &str = "qualifications";
 
 /// A format that [`export_as`] writes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -71,7 +76,7 @@ impl FromStr for Format {
     }
 }
 
-/// Returns the files of a run in any format. An RO-Crate uses all of `about`, and other formats at most its command.
+/// Returns the files of a run in any format. An RO-Crate uses all of `about`, and other formats at most its command and whether it is a variant.
 ///
 /// # Errors
 /// A table cannot be encoded.
@@ -83,7 +88,8 @@ pub fn export_as(
     about: &RoCrate,
 ) -> Result<Files, ReportError> {
     if format == Format::Latex {
-        let mut files = kind.latex(results, &about.command).files();
+        let document = kind.latex(results, &about.command);
+        let mut files = document.qualified(results, about.is_variant)?.files();
         files.extend(kind.export_notes(&about.command));
         return Ok(files);
     }
@@ -92,16 +98,22 @@ pub fn export_as(
     let grids = grids(results.manifest, kind, results.size, table);
     let table = &*table.without_pilots();
     let is_crate = format == Format::RoCrate;
+    let notes = notes::notes(results, about.is_variant)?;
+    let tables = || {
+        claim_tables(results)
+            .into_iter()
+            .chain([(QUALIFICATIONS, notes::frame(&notes))])
+    };
 
     if is_crate || format == Format::Parquet {
         files.extend(runs::as_parquet(table, Some(&grids))?);
-        for (name, table) in claim_tables(results) {
+        for (name, table) in tables() {
             files.insert(format!("{name}.parquet"), parquet::write([table])?);
         }
     }
     if format == Format::Csv {
         files.extend(runs::as_csv(table, &grids));
-        for (name, table) in claim_tables(results) {
+        for (name, table) in tables() {
             files.insert(format!("{name}.csv"), csv::write_export([table]));
         }
     }
@@ -110,7 +122,7 @@ pub fn export_as(
         files.insert("run.json".into(), document);
     }
     if is_crate || format == Format::Junit {
-        files.insert("verdicts.xml".into(), junit(results)?.into_bytes());
+        files.insert("verdicts.xml".into(), junit(results, &notes)?.into_bytes());
     }
 
     if format != Format::Junit {
@@ -127,9 +139,11 @@ pub fn export_as(
 /// Returns the measurements of the claims, their evaluated parts, and any published points.
 fn claim_tables(results: &Results<'_>) -> Vec<(&'static str, DataFrame)> {
     let findings = results.claims.iter().map(|claim| &claim.finding);
+    let warnings = results.warnings();
+    let marks = results.marks(&warnings);
     let mut tables = vec![
         ("claims", claims::frame(&results.report.measurements)),
-        ("parts", claims::parts(findings, &results.warnings())),
+        ("parts", claims::parts(findings, &warnings, &marks)),
     ];
     tables.extend(Some("published").zip(results.published_frame()));
     tables
@@ -166,28 +180,34 @@ fn grids<'a>(
 }
 
 /// Returns the verdicts as `JUnit` XML, with a test case for each claim.
-fn junit(results: &Results<'_>) -> Result<String, ReportError> {
+fn junit(results: &Results<'_>, notes: &[Note]) -> Result<String, ReportError> {
     let manifest = results.manifest;
     let warnings = results.warnings();
     let count = |wanted: &[Verdict]| {
         let claims = results.claims.iter();
         claims.filter(|it| wanted.contains(&it.verdict)).count()
     };
+    let notes_on = |claim: Option<&String>| {
+        let own = notes.iter().filter(|note| note.claim.as_ref() == claim);
+        own.map(|note| note.text.as_str()).collect::<Value>()
+    };
     let claims = results.judged().map(|(claim, finding)| {
         let name = format!("{}: {}", claim.id, claim.says);
         let warning = warnings.get(&claim.id).map(|lines| lines.join("\n"));
-        (
+        context! {
             name,
-            finding.verdict.name(),
-            seen(manifest, claim, finding),
+            verdict => finding.verdict.name(),
+            seen => seen(manifest, claim, finding),
             warning,
-        )
+            notes => notes_on(Some(&claim.id)),
+        }
     });
 
     let suite = context! {
         slug => &manifest.paper.slug,
         size => results.size.name(),
         claims => claims.collect::<Value>(),
+        notes => notes_on(None),
         failures => count(&[Verdict::NotReproduced]),
         skipped => count(&[Verdict::Inconclusive, Verdict::Untested]),
     };

@@ -15,6 +15,8 @@ pub(super) const FILE: &str = "ro-crate-metadata.json";
 pub struct RoCrate {
     /// The command that reproduces the results.
     pub command: String,
+    /// Whether the results are a variant's, and so do not give the paper's answer.
+    pub is_variant: bool,
     /// The date of the results, as `2026-01-31`.
     pub date: String,
     /// The commit that was run; may be empty.

@@ -1,12 +1,14 @@
 //! Forest plots: each claim's confidence interval, as its distance from the criterion's limit in units of the
 //! criterion.
 
-use std::cmp::Ordering;
+use std::cmp::{Ordering, Reverse};
 
 use harness_core::claims::{Claim, Criterion, Finding, Kind, Part, PartState, Verdict, scale};
+use harness_core::manifest::Manifest;
 
 use super::scene::{LINE_HEIGHT, Rectangle, Scene, Text, WIDTH, line, shortened, text_width};
 use super::style::{cross, diamond, disc, square};
+use crate::quoted::{lead_part, quoted_parts};
 use crate::results::{JudgedClaim, Results};
 
 /// The left and right margin.
@@ -82,9 +84,31 @@ impl Position {
 }
 
 /// Returns the parts of a claim, worst first.
-pub(crate) fn worst_parts<'a>(claim: &Claim, finding: &'a Finding) -> Vec<&'a Part> {
+fn worst_parts<'a>(claim: &Claim, finding: &'a Finding) -> Vec<&'a Part> {
     let mut parts: Vec<&Part> = finding.parts.iter().collect();
     parts.sort_by(|a, b| Position::of_part(claim, a).worst_first(&Position::of_part(claim, b)));
+    parts
+}
+
+/// Returns all parts in the order in which a claim's page needs them: the one that it leads with, the closest, those that
+/// are not met, those that a statement quotes, and then the rest, worst first.
+pub(crate) fn leading_parts<'a>(
+    manifest: &Manifest,
+    claim: &Claim,
+    finding: &'a Finding,
+) -> Vec<&'a Part> {
+    let mut parts = worst_parts(claim, finding);
+    let (lead, closest) = (lead_part(manifest, claim, finding), parts.first().copied());
+    let quoted = quoted_parts(manifest, claim, finding);
+    parts.sort_by_key(|&part| {
+        let is_same = |other: &Part| std::ptr::eq(other, part);
+        Reverse([
+            lead.is_some_and(is_same),
+            closest.is_some_and(is_same),
+            part.state != PartState::Met,
+            quoted.iter().copied().any(is_same),
+        ])
+    });
     parts
 }
 

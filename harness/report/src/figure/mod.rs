@@ -29,7 +29,7 @@ use harness_formats::error::ReportError;
 
 pub(crate) use arrange::{axes_label, label_in};
 pub use arrange::{series_names, value_label};
-pub(crate) use forest::{forest, worst_parts};
+pub(crate) use forest::{forest, leading_parts};
 pub use history::history_chart;
 pub(crate) use omitted::thinning;
 pub use plot::{Curve, Panel, Plot, Series};

@@ -3,7 +3,7 @@
 use harness_core::claims::{Claim, Finding, Part, PartState};
 use harness_core::manifest::Manifest;
 
-use super::forest::{state_marker, worst_parts};
+use super::forest::{leading_parts, state_marker};
 use super::range::{Range, extent, padded};
 use super::scale::{Scale, coordinate};
 use super::scene::{LINE_HEIGHT, Rectangle, Scene, Text, WIDE, line, widest, wrapped};
@@ -31,13 +31,11 @@ struct NamedPart<'a> {
     part: &'a Part,
 }
 
-/// Returns the tests to draw, the deciding one first. Each has its worst parts, and the very worst under each
-/// control.
+/// Returns the tests to draw, the leading one first. Each has its leading parts in the order of their axes, and the
+/// first of them under each control.
 fn tests<'a>(manifest: &Manifest, claim: &Claim, finding: &'a Finding) -> Vec<Vec<NamedPart<'a>>> {
-    let mut parts = worst_parts(claim, finding);
+    let mut parts = leading_parts(manifest, claim, finding);
     parts.retain(|part| !part.estimate.is_nan());
-    let deciding = finding.deciding(claim).map(|part| &part.test);
-    parts.sort_by_key(|part| Some(&part.test) != deciding);
 
     let mut tests: Vec<Vec<NamedPart<'_>>> = Vec::new();
     for part in parts {
@@ -64,6 +62,7 @@ fn tests<'a>(manifest: &Manifest, claim: &Claim, finding: &'a Finding) -> Vec<Ve
 
     for test_parts in &mut tests {
         let first = test_parts[0].part;
+        test_parts.sort_by_key(|named| &named.part.group);
         test_parts.extend(finding.controls.iter().filter_map(|(name, controlled)| {
             let part = controlled
                 .parts

@@ -67,9 +67,11 @@ impl Results<'_> {
     /// Returns the frames that do not depend on the kind of report.
     fn run_frames(&self, runs: &RunTable) -> Frames {
         let findings = self.claims.iter().map(|claim| &claim.finding);
+        let warnings = self.warnings();
+        let marks = self.marks(&warnings);
         let mut frames = Frames::from([
             ("claims", claims::typed_frame(&self.report.measurements)),
-            ("parts", claims::typed_parts(findings, &self.warnings())),
+            ("parts", claims::typed_parts(findings, &warnings, &marks)),
             ("figures", figures_frame(self, Vec::new())),
             ("tables", self.declared_tables()),
         ]);

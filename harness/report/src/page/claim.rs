@@ -12,8 +12,8 @@ use minijinja::{Value, context};
 
 use super::statements::earlier_failure;
 use super::text;
-use super::words::{distance_from_bound, measured_and_criterion};
-use crate::figure::worst_parts;
+use super::words::{distance_from_bound, lead_and_criterion, measured_and_criterion};
+use crate::figure::leading_parts;
 use crate::misread::misread;
 use crate::number::significant;
 use crate::results::{JudgedClaim, Results};
@@ -51,8 +51,11 @@ pub(crate) fn claim_view(
     };
 
     let tests = finding.tests(claim, size);
-    let all = worst_parts(claim, finding);
-    let parts = all.iter().take(MAX_PARTS_SHOWN).map(|part| {
+    let all = leading_parts(manifest, claim, finding);
+    let mut shown = all[..all.len().min(MAX_PARTS_SHOWN)].to_vec();
+    // The rows of a test stay together, in the order of their axes.
+    shown.sort_by_key(|&part| (all.iter().position(|it| it.test == part.test), &part.group));
+    let parts = shown.iter().map(|part| {
         context! {
             name => text::part_name(manifest, part, escape_literal),
             measured => measured_part(manifest, claim, part),
@@ -175,7 +178,12 @@ fn history_view(results: &Results<'_>, claim: &Claim, finding: &Finding) -> Valu
             let (measured, criterion) = measured_and_criterion(manifest, claim, finding);
             let sign = text::symbol(claim.kind, verdict);
             let verdict = text::verdict_word(claim.kind, verdict);
-            Some(context! { sign, verdict, measured, criterion })
+            let (lead, lead_criterion) = lead_and_criterion(manifest, claim, finding);
+            let first = results
+                .finding(id)
+                .map(|first| lead_and_criterion(manifest, claim, first).1);
+            let lead_criterion = Some(lead_criterion).filter(|it| Some(it) != first.as_ref());
+            Some(context! { sign, verdict, measured, criterion, lead, lead_criterion })
         }
         _ => None,
     };
@@ -388,9 +396,9 @@ fn is_recalled(claim: &Claim) -> bool {
         && !claim.basis.iter().copied().any(text::is_read)
 }
 
-/// Describes the measurement that decides a claim and its criterion, in Markdown.
+/// Describes the measurement with which a claim's page leads and its criterion, in Markdown.
 pub fn seen(manifest: &Manifest, claim: &Claim, finding: &Finding) -> String {
-    let (measured, criterion) = measured_and_criterion(manifest, claim, finding);
+    let (measured, criterion) = lead_and_criterion(manifest, claim, finding);
     let part = match finding.deciding(claim) {
         Some(part) if finding.cause.is_empty() => part,
         _ => return format!("This was {measured}."),

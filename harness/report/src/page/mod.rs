@@ -10,9 +10,11 @@ mod held_out;
 mod lines;
 mod numbers;
 mod paper;
+mod plain;
 mod plots;
 mod prose;
 mod published;
+mod qualifications;
 mod row;
 mod sheet;
 mod statements;
@@ -38,8 +40,10 @@ pub use self::failures::deciding_test;
 pub(crate) use self::lines::explain_lines;
 pub use self::numbers::{Chart, Numbers, numbers};
 pub(crate) use self::paper::{answer, describe_sources, sources};
+pub(crate) use self::plain::Block;
 pub use self::plots::PlotSource;
 pub(crate) use self::plots::plots;
+pub(crate) use self::qualifications::Qualification;
 pub(crate) use self::statements::is_matched;
 pub use self::statements::{StatementRow, join_phrases};
 
@@ -121,38 +125,14 @@ fn render_plots(
     title: &str,
 ) -> Result<Files, ReportError> {
     let manifest = results.manifest;
-    let size = results.size;
-    let claims: Vec<Value> = results
-        .judged()
-        .map(|(claim, finding)| {
-            let tuning = tuning::claim_paragraphs(results, claim, finding);
-            context! { tuning, ..claim_view(results, claim, finding, seeds) }
-        })
-        .collect();
-    let claims = suspect::annotate(results, claims);
+    let claims = claim_views(results, seeds);
     let experiments: Vec<Value> = manifest
         .experiments
         .iter()
         .map(|experiment| experiment_view(results, kind, experiment))
         .collect();
 
-    let command = Command::parse(&origin.command);
-    let common = context! {
-        paper => context! { title, ..paper_view(results, seeds) },
-        size => size_view(size),
-        also => origin.also.map(size_view),
-        method => &origin.method,
-        command => &origin.command,
-        // The command that starts the program.
-        call => command.program(),
-        can_select => command.can_select(),
-        root_seed => origin.root_seed,
-        has_other_settings => manifest.has_other_settings,
-        tuned_values => crate::tuned_values(manifest, size, &results.report),
-        claims => &claims,
-        experiments => &experiments,
-        ..context! { ..tuning::warnings_view(results), ..published::figures_view(results) }
-    };
+    let common = common_view(results, origin, seeds, title, &claims, &experiments);
     let mut renderer = Renderer {
         results,
         origin,
@@ -184,6 +164,47 @@ fn render_plots(
     renderer.add("claims.json", json::claims(results)?);
     renderer.add("conclusion.json", json::conclusion(results, &[])?);
     Ok(renderer.files)
+}
+
+/// Returns the template data of each claim.
+fn claim_views(results: &Results<'_>, seeds: Option<&JudgedSeeds>) -> Vec<Value> {
+    let claims: Vec<Value> = results
+        .judged()
+        .map(|(claim, finding)| {
+            let tuning = tuning::claim_paragraphs(results, claim, finding);
+            context! { tuning, ..claim_view(results, claim, finding, seeds) }
+        })
+        .collect();
+    suspect::annotate(results, claims)
+}
+
+/// Returns the template data that all pages share.
+fn common_view(
+    results: &Results<'_>,
+    origin: &Origin,
+    seeds: Option<&JudgedSeeds>,
+    title: &str,
+    claims: &[Value],
+    experiments: &[Value],
+) -> Value {
+    let Results { manifest, size, .. } = *results;
+    let command = Command::parse(&origin.command);
+    context! {
+        paper => context! { title, ..paper_view(results, seeds) },
+        size => size_view(size),
+        also => origin.also.map(size_view),
+        method => &origin.method,
+        command => &origin.command,
+        // The command that starts the program.
+        call => command.program(),
+        can_select => command.can_select(),
+        root_seed => origin.root_seed,
+        has_other_settings => manifest.has_other_settings,
+        tuned_values => crate::tuned_values(manifest, size, &results.report),
+        claims => claims.iter().cloned().collect::<Value>(),
+        experiments => experiments.iter().cloned().collect::<Value>(),
+        ..context! { ..tuning::warnings_view(results), ..published::figures_view(results) }
+    }
 }
 
 /// A report whose files are being rendered.

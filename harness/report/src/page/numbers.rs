@@ -7,7 +7,7 @@ use harness_core::claims::{Claim, Finding, Measured, Measurement, Part, RowKind}
 use harness_core::manifest::Manifest;
 
 use super::{named_figure, plots, text};
-use crate::figure::{self, Curve, Panel, Plot, Series, Styles, WIDE, values, worst_parts};
+use crate::figure::{self, Curve, Panel, Plot, Series, Styles, WIDE, leading_parts, values};
 use crate::kind::ReportKind;
 use crate::results::{Results, file_stem};
 use harness_formats::claims;
@@ -99,7 +99,7 @@ pub fn numbers(
     Ok(all)
 }
 
-/// Plots every replicate of a claim and its controls, with a panel for each part, worst first.
+/// Plots every replicate of a claim and its controls, with a panel for each part, the leading one first.
 fn replicates(manifest: &Manifest, claim: &Claim, finding: &Finding, rows: &[Measurement]) -> Plot {
     let kinds = rows.iter().map(|row| &row.kind);
     let mut kinds: BTreeSet<&RowKind> = kinds.filter(|kind| !kind.is_audit()).collect();
@@ -107,11 +107,13 @@ fn replicates(manifest: &Manifest, claim: &Claim, finding: &Finding, rows: &[Mea
     let mut series = Vec::from_iter(kinds);
     series.sort_by_key(ToString::to_string);
 
-    let panels = worst_parts(claim, finding).into_iter().map(|part| Panel {
-        title: text::part_name(manifest, part, str::to_owned),
-        curves: part_curves(part, &series, rows),
-        ..Panel::default()
-    });
+    let panels = leading_parts(manifest, claim, finding)
+        .into_iter()
+        .map(|part| Panel {
+            title: text::part_name(manifest, part, str::to_owned),
+            curves: part_curves(part, &series, rows),
+            ..Panel::default()
+        });
 
     Plot {
         title: format!("{}: every replicate", claim.id),

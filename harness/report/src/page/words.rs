@@ -45,11 +45,32 @@ pub fn measured_and_criterion(
     measured_under_name(manifest, claim, finding, |name| name)
 }
 
+/// Like [`measured_and_criterion`], for the measurement with which a claim's page leads.
+pub(super) fn lead_and_criterion(
+    manifest: &Manifest,
+    claim: &Claim,
+    finding: &Finding,
+) -> (String, String) {
+    let part = crate::quoted::lead_part(manifest, claim, finding);
+    describe_part(manifest, claim, finding, part, |name| name)
+}
+
 /// Like [`measured_and_criterion`], but shows only a part of the test's name, which may be empty.
 pub(super) fn measured_under_name(
     manifest: &Manifest,
     claim: &Claim,
     finding: &Finding,
+    shorten: impl Fn(&str) -> &str,
+) -> (String, String) {
+    let part = manifest.shown_part(claim, finding);
+    describe_part(manifest, claim, finding, part, shorten)
+}
+
+fn describe_part(
+    manifest: &Manifest,
+    claim: &Claim,
+    finding: &Finding,
+    part: Option<&Part>,
     shorten: impl Fn(&str) -> &str,
 ) -> (String, String) {
     let escape = if manifest.quotes_columns() && claim.untested.is_none() {
@@ -59,7 +80,6 @@ pub(super) fn measured_under_name(
     };
 
     let reason = escape(finding.cause.trim_end_matches('.'));
-    let part = manifest.shown_part(claim, finding);
     let test = part.and_then(|part| claim.test(&part.test));
     let Some((part, test)) = part.zip(test) else {
         let state = if finding.verdict == Verdict::Inconclusive {

@@ -50,6 +50,71 @@ fn latex_has_every_claim_figure_and_table() {
 }
 
 #[test]
+fn every_format_with_verdicts_has_their_qualifications() {
+    let history = r#"tolerance = "Rounding."
+withdrawn = "The bound was mistyped."
+revised = [{ change = "The slack grew from 1 % to 5 %.", failed = true }]"#;
+    let published = r#"
+[[published]]
+what = "The slope"
+source = "Table 7"
+value = "0.00314"
+ours = "{C1.slope[method=sgd, data=iris]}"
+within = [0.003, 0.0033]
+"#;
+    let text = include_str!("fixtures/descent.toml").replace(r#"tolerance = "Rounding.""#, history);
+    let manifest = manifest::parse("descent.toml", &(text + published)).expect("a valid manifest");
+    let text_of = |format| {
+        let files = exported(&manifest, format).into_values();
+        String::from_utf8(files.flatten().collect()).expect("text")
+    };
+
+    for format in ["latex", "junit", "csv"] {
+        let text = text_of(format);
+        for expected in [
+            "Does it hold?",
+            "0.00314",
+            "missed the only published number",
+            "The bound was mistyped.",
+            "The test had failed. The slack grew",
+            "Momentum only changes the constant.",
+            "so the test is weak evidence",
+            "Deviation D1: The paper's step size",
+            "Deviation D2: Ten replicates",
+        ] {
+            assert!(text.contains(expected), "{format} lacks `{expected}`");
+        }
+    }
+    assert!(text_of("latex").contains(" (withdrawn; revised; deviation D2) & "));
+    assert!(text_of("csv").contains("\"withdrawn\nrevised\ndeviation D2\""));
+    for format in ["parquet", "ro-crate"] {
+        assert!(exported(&manifest, format).contains_key("qualifications.parquet"));
+    }
+}
+
+#[test]
+fn a_misread_claim_is_marked_in_every_format() {
+    let mark = r#"tolerance = "Rounding."
+misread = { source = "Lemma 2", because = "The lemma bounds the mean.", successor = "C3" }"#;
+    let text = include_str!("fixtures/descent.toml").replace(r#"tolerance = "Rounding.""#, mark);
+    let statement = "\n[[statement]]\nsays = \"The loss falls.\"\ncentral = true\nclaims = [\"C1\", \"C3\"]\n";
+    let manifest = manifest::parse("descent.toml", &(text + statement)).expect("a valid manifest");
+    for (format, file, expected) in [
+        ("latex", "tables/claims.tex", " (misread"),
+        ("latex", "tables/tests.tex", " (misread)"),
+        ("latex", "tables/qualifications.tex", "The lemma bounds the mean."),
+        ("latex", "tables/statements.tex", "The loss falls"),
+        ("junit", "verdicts.xml", "The lemma bounds the mean."),
+        ("csv", "parts.csv", "misread"),
+        ("csv", "qualifications.csv", "The lemma bounds the mean."),
+    ] {
+        let files = exported(&manifest, format);
+        let text = String::from_utf8_lossy(&files[file]);
+        assert!(text.contains(expected), "{file}: {text}");
+    }
+}
+
+#[test]
 fn cells_outside_the_grid_are_marked_as_controls() {
     // Adam leaves the grid, and stays as a control.
     let text = include_str!("fixtures/descent.toml").replace(r#", "adam"]"#, "]");

@@ -63,6 +63,23 @@ fn pages(results: &Results<'_>, also: Option<Size>) -> [String; 2] {
 }
 
 #[test]
+fn a_claims_page_leads_with_the_row_that_its_statement_quotes() {
+    for (method, name) in [("gd", "GD"), ("sgd", "SGD")] {
+        let statement = STATEMENT.replace("method=sgd", &format!("method={method}"));
+        let text = include_str!("fixtures/descent.toml").to_owned() + &statement;
+        let manifest = parse("descent.toml", &text).expect("a valid manifest");
+        let origin = Origin::committed("descent", Size::Quick);
+        let files = results(&manifest, Size::Quick).render(&PaperReport, &origin, None);
+        let page = String::from_utf8(files.expect("pages")["claims/C1.md"].clone()).expect("text");
+
+        let lead = page.lines().find(|line| line.starts_with("Measured: "));
+        let lead = lead.expect("a measurement").to_uppercase();
+        let words: Vec<&str> = lead.split(|c: char| !c.is_alphabetic()).collect();
+        assert!(words.contains(&name) && words.contains(&"IRIS"), "{page}");
+    }
+}
+
+#[test]
 fn a_full_size_page_offers_the_quick_run_first() {
     let quick = "just reproduce run descent --size quick\n";
     let full = "just reproduce run descent --size full\n";

@@ -167,6 +167,7 @@ pub(crate) fn rendered_by(
         report: report.clone(),
         claims: judged.collect(),
         evidence: std::sync::Arc::default(),
+        other_seeds: None,
         source_files: BTreeMap::new(),
     };
     results

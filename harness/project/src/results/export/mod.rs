@@ -244,7 +244,8 @@ fn export_variant(
                 sweep.collect(manifest, spec, run.size, &table, &mut results.report);
             }
         }
-        let files = Document::of_paper(&results, &sweeps).files();
+        let document = Document::of_paper(&results, &sweeps);
+        let files = document.qualified(&results, true)?.files();
         return write(&request.folder, &files, exported_cells(&table));
     }
 
@@ -260,7 +261,8 @@ fn export_variant(
         lines.filter(|line| !line.starts_with('#')).collect()
     });
     let text: String = generated.unwrap_or_else(|| paper.manifest.to_owned());
-    let metadata = metadata(project, request, &results, origin, &context, &text)?;
+    let mut metadata = metadata(project, request, &results, origin, &context, &text)?;
+    metadata.is_variant = true;
     let kind = project.report_kind(manifest);
     let files = export_as(&results, kind, &table, request.format, &metadata)?;
     write(&request.folder, &files, exported_cells(&table))

@@ -6,6 +6,7 @@
 mod axis;
 mod experiments;
 mod plot;
+mod qualifications;
 mod results;
 mod table;
 mod text;

@@ -72,15 +72,24 @@ fn claims(results: &Results<'_>, layout: ClaimsLayout) -> Table {
     } else {
         String::new()
     };
-    let caption = format!(
+    let marks = results.marks(&results.warnings());
+    let mut caption = format!(
         "Claims and verdicts{size}.{} The last column gives the deciding test and its estimate, \
          with a confidence interval (95 % or higher) in brackets.",
         smoke_warning(results)
     );
+    let mut verdicts = Column::Left;
+    if !marks.is_empty() {
+        caption += " The words in parentheses qualify a verdict.";
+        verdicts = Column::Wrapped(0.17);
+    }
+    for sentence in results.discrepancies() {
+        caption.extend([" ", &with_formulas(&sentence)]);
+    }
     let header = [
         ("Claim", Column::Left),
         ("Statement", Column::Wrapped(0.4)),
-        ("Verdict", Column::Left),
+        ("Verdict", verdicts),
         ("Deciding test", Column::Wrapped(0.28)),
     ];
 
@@ -95,13 +104,16 @@ fn claims(results: &Results<'_>, layout: ClaimsLayout) -> Table {
             None if claim.untested.is_some() => with_formulas(&finding.cause),
             None => finding.reason(),
         };
-        let verdict = verdict_word(claim.kind, finding.verdict);
+        let mut verdict = verdict_word(claim.kind, finding.verdict).to_owned();
+        if let Some(marks) = marks.get(&claim.id) {
+            verdict.extend([" (", &marks.join("; "), ")"]);
+        }
         let says = if claim.has_literal_statement() {
             claim.says.clone()
         } else {
             with_formulas(&claim.says)
         };
-        table.row([claim.id.as_str(), &says, verdict, &measured]);
+        table.row([claim.id.as_str(), &says, &verdict, &measured]);
     }
     table
 }
@@ -125,12 +137,16 @@ fn tests(results: &Results<'_>, caption: &str) -> Table {
                     &text::axes(results.manifest, &part.group, str::to_owned),
                 ]);
             }
+            let mut result = part.state.name().to_owned();
+            if claim.misread.is_some() || claim.misread_tests.contains_key(&part.test) {
+                result += " (misread)";
+            }
             table.row([
                 finding.claim.as_str(),
                 &name,
                 &text::criterion(part),
                 &text::measured_or_bound(results.manifest, claim, part, str::to_owned),
-                part.state.name(),
+                &result,
             ]);
         }
     }

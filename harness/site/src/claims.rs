@@ -47,6 +47,8 @@ pub(crate) struct ClaimRow<'a> {
     pub(crate) terms: String,
     is_revised: bool,
     is_withdrawn: bool,
+    is_misread: bool,
+    has_misread_test: bool,
     /// The claim that superseded it.
     successor: Option<&'a str>,
     kind: &'static str,
@@ -166,6 +168,8 @@ impl<'a> ClaimRow<'a> {
             rank: (is_withdrawn || successor.is_some(), worst, claim.kind),
             report: format!("reports/{largest}/{}", manifest.paper.slug),
             is_withdrawn,
+            is_misread: claim.misread.is_some(),
+            has_misread_test: !claim.misread_tests.is_empty(),
             successor: successor.map(|other| &*other.id),
             paper: &manifest.paper.slug,
             title: &manifest.paper.title,

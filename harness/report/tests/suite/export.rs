@@ -97,12 +97,17 @@ fn a_misread_claim_is_marked_in_every_format() {
     let mark = r#"tolerance = "Rounding."
 misread = { source = "Lemma 2", because = "The lemma bounds the mean.", successor = "C3" }"#;
     let text = include_str!("fixtures/descent.toml").replace(r#"tolerance = "Rounding.""#, mark);
-    let statement = "\n[[statement]]\nsays = \"The loss falls.\"\ncentral = true\nclaims = [\"C1\", \"C3\"]\n";
+    let statement =
+        "\n[[statement]]\nsays = \"The loss falls.\"\ncentral = true\nclaims = [\"C1\", \"C3\"]\n";
     let manifest = manifest::parse("descent.toml", &(text + statement)).expect("a valid manifest");
     for (format, file, expected) in [
         ("latex", "tables/claims.tex", " (misread"),
         ("latex", "tables/tests.tex", " (misread)"),
-        ("latex", "tables/qualifications.tex", "The lemma bounds the mean."),
+        (
+            "latex",
+            "tables/qualifications.tex",
+            "The lemma bounds the mean.",
+        ),
         ("latex", "tables/statements.tex", "The loss falls"),
         ("junit", "verdicts.xml", "The lemma bounds the mean."),
         ("csv", "parts.csv", "misread"),

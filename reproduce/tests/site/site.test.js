@@ -14,6 +14,7 @@ const PAPER = "reports/paper/sparsified-sgd/index.html";
 const EVIDENCE = "reports/paper/sparsified-sgd/evidence.html";
 const CLAIM = "reports/paper/sparsified-sgd/claims/C1.html";
 const EXPERIMENT = "reports/paper/sparsified-sgd/experiments/text-methods.html";
+const REPEATED_FIGURE = "reports/paper/sgd-max-margin/experiments/figure-2.html";
 const PHONE = { width: 360, height: 780 };
 const DESK = { width: 1280, height: 900 };
 
@@ -250,6 +251,20 @@ test("a claim's numbers: methods, scales, values, the other size, a file", async
   assert.equal(download.suggestedFilename(), "C1-view.svg");
   const csv = await view.getByRole("link", { name: "CSV" }).getAttribute("href");
   assert.match(readFileSync(join(SITE, dirname(CLAIM), csv), "utf8"), /^claim,.*\nC1,/);
+});
+
+test("a chart draws the published points as hollow markers, which can be hidden", async () => {
+  const page = await open(REPEATED_FIGURE, { viewport: PHONE });
+  const view = page.locator("details.numbers").first();
+  await view.locator("summary").click();
+  const chart = view.locator("svg.chart");
+  await chart.waitFor();
+  const hollow = chart.locator("path[transform][fill='none']");
+  const points = readFileSync(join(__dirname, "../../../papers/sgd-max-margin/published/figure-2-loss.csv"), "utf8");
+  assert.equal(await hollow.count(), points.trim().split("\n").length - 1);
+  await view.getByLabel("published").uncheck();
+  assert.equal(await hollow.count(), 0);
+  assert.ok(await chart.locator("path[transform]").count() > 0, "our own curves remain");
 });
 
 test("no label runs past the edge of a chart on a phone", async () => {

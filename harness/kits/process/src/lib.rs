@@ -4,10 +4,12 @@
 //! a reproducible environment, and [`Group`] runs it in a process group of its own.
 
 mod command;
+mod folder;
 mod group;
 mod guard;
 mod inheritance;
 
 pub use command::{cannot_start, prepared};
+pub use folder::TemporaryFolder;
 pub use group::Group;
 pub use inheritance::{spawn, without_spawning};

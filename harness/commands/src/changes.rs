@@ -146,6 +146,14 @@ impl<'a> RunComparison<'a> {
             .any(|(run, _)| run.manifest.runs_script())
     }
 
+    /// Returns whether some worker's cached results were used without being computed again.
+    fn has_unchecked_worker(&self, project: &Project) -> bool {
+        self.papers.iter().any(|(run, _)| {
+            let check = project.coverage(run.paper.slug);
+            run.manifest.worker.is_some() && check.is_none_or(|it| it.repeated < it.cached)
+        })
+    }
+
     fn last_line(&self, project: &Project) -> String {
         let failed = self.outcome.summary.failed;
         if failed > 0 && self.has_script() {
@@ -184,8 +192,15 @@ impl<'a> RunComparison<'a> {
             format!(
                 "Equivalent results: {cells} agree with {baseline} within the tolerance of native arithmetic."
             )
-        } else if cached > 0 && (self.has_script() || project.has_unchecked_results()) {
-            format!("No change from {baseline}, with {cached} of {cells} read from the cache.")
+        } else if cached > 0 && (self.has_script() || self.has_unchecked_worker(project)) {
+            let checks = self
+                .papers
+                .iter()
+                .filter_map(|(run, _)| project.coverage(run.paper.slug));
+            let repeated: usize = checks.map(|check| check.repeated).sum();
+            format!(
+                "No change from {baseline}, with {cached} of {cells} read from the cache and {repeated} of those checked."
+            )
         } else {
             format!("Identical results: 0 of {cells} differ from {baseline}.")
         }

@@ -16,6 +16,7 @@ use crate::recorded::Recorded;
 use crate::replay::{ReplayError, ReplayOptions, Replays, replay};
 use crate::store::{Merged, Store};
 use crate::worker::Program;
+use crate::worker::inputs::merge_inputs;
 
 /// The planner and executor of cells, over a run store, a dataset directory and the build facts.
 #[derive(Debug)]
@@ -233,7 +234,13 @@ impl Engine {
             if let Some(text) = program.changed_files(self.store.directory()) {
                 options.progress.warning(&text);
             }
-            program.begin_tracking(plan, self.store.directory(), self.datasets.directory())?;
+            if plan
+                .of_paper(program.slug())
+                .iter()
+                .any(|job| !job.is_hit())
+            {
+                program.begin_tracking(plan, self.store.directory(), self.datasets.directory())?;
+            }
         }
 
         let execution = if self.uses_temporary_store {
@@ -293,12 +300,14 @@ impl Engine {
         execution
     }
 
-    /// Merges the results of another store that this build would reproduce. If `mixed` is true,
+    /// Merges the results of another store that this build would reproduce, and the records of their inputs. If `mixed` is true,
     /// also merges results from other toolchains and revisions.
     ///
     /// # Errors
     /// Fails if a store cannot be read or written.
     pub fn merge(&self, other: &Path, mixed: bool) -> Result<Merged, StoreError> {
+        // The records of inputs come first, so that a killed merge leaves no result without its own.
+        merge_inputs(&self.programs, self.store.directory(), other)?;
         self.store.merge(other, (!mixed).then_some(&self.facts))
     }
 

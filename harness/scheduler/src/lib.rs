@@ -49,3 +49,4 @@ pub use sizes::folder_size;
 pub use store::{Cleaned, Damage, Identity, Merged, Store, Stored, dead_link};
 pub use worker::Program;
 pub use worker::inputs::remove_ledgers;
+pub use worker::recheck::Coverage;

@@ -45,6 +45,11 @@ pub trait Source: Debug + Send + Sync + RefUnwindSafe + UnwindSafe {
     /// Finds out whether the results in the folder `store` are outdated, before `tasks` run.
     fn recheck(&self, store: &Path, tasks: &[Task<'_>], has_cached: bool) -> Recheck;
 
+    /// Copies the saved runs that the folder `store` lacks from the store `other`.
+    fn merge_runs(&self, _store: &Path, _other: &Path) -> std::io::Result<()> {
+        Ok(())
+    }
+
     /// Runs or reads one cell, and records its metrics.
     fn run(&self, task: &Task<'_>, context: &CellContext<'_>) -> Result<Outcome, RunError>;
 
@@ -110,6 +115,8 @@ pub struct Task<'a> {
     pub root_seed: u64,
     /// The plug-in's table with the request's changes, which spells the axis values as the user typed them.
     pub table: Option<&'a dyn PluginTable>,
+    /// Whether the store has its result. Only [`Source::recheck`] is told.
+    pub is_cached: bool,
 }
 
 impl<'a> Task<'a> {
@@ -127,6 +134,7 @@ impl<'a> Task<'a> {
             progress: &Quiet,
             root_seed,
             table: None,
+            is_cached: false,
         }
     }
 

@@ -70,9 +70,6 @@ pub(super) struct RunRecord {
     /// The variables among the hints that choose packages, or that a package asked for by name.
     #[serde(default)]
     pub(super) package_variables: Vec<String>,
-    /// Whether its inputs include the files that Python's compiled libraries have opened.
-    #[serde(default)]
-    pub(super) sees_compiled_code: bool,
     /// The study's settings when the crash last counted as a divergence.
     pub(super) diverged_under: Option<String>,
     /// Whether the run must not be used again, although its inputs may be unchanged.

@@ -12,6 +12,8 @@ mod hints;
 mod inputs;
 mod launch;
 mod leftovers;
+mod mentions;
+mod originals;
 mod provide;
 mod recheck;
 mod runs;
@@ -37,6 +39,8 @@ use self::baseline::Baseline;
 use self::devices::Occupancy;
 use self::environment::Environment;
 use self::first::FirstRun;
+use self::mentions::Survey;
+use self::originals::Originals;
 use super::failure::Failure;
 use super::log::Patterns;
 use super::reading::{Reader, Reading};
@@ -70,6 +74,8 @@ pub(crate) struct Script {
     /// The axes that the command does not pass, so that one call gives results for all their values.
     selecting: Vec<String>,
     first: FirstRun,
+    survey: Survey,
+    originals: Originals,
     state: Mutex<State>,
 }
 
@@ -223,6 +229,8 @@ impl Script {
             worker,
             listing,
             first: FirstRun::default(),
+            survey: Survey::default(),
+            originals: Originals::default(),
             state: Mutex::default(),
         })
     }

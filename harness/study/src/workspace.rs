@@ -22,8 +22,8 @@ use rustix::fs::{AtFlags, CWD, Timespec, Timestamps, utimensat};
 
 pub(super) use self::deferred::{Provided, Provision};
 pub(super) use self::fingerprint::{
-    ABSENT, Inputs, LEFT, NAMES, Stamps, fingerprint, is_current, is_lookup, modified, stamp_time,
-    stamps,
+    ABSENT, Inputs, LEFT, NAMES, Stamps, fingerprint, group, group_of, is_current, is_lookup,
+    modified, stamp_time, stamps,
 };
 pub(super) use self::listing::Listing;
 use crate::run_folder::glob;

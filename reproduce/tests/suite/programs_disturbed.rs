@@ -137,23 +137,27 @@ fn wait_until(is_so: impl Fn() -> bool) {
 
 #[test]
 #[ignore = "needs Python"]
-fn no_process_outlives_a_killed_run() {
+fn no_process_or_temporary_folder_outlives_a_killed_run() {
     let folder = paper(
         "os.fork()
     open('groups', 'a').write(f'{os.getpgrp()} ')
     time.sleep(1000)",
     );
     let groups = || fs::read_to_string(folder.path().join("groups")).unwrap_or_default();
+    let temporary = folder.path().with_file_name("temporary");
+    fs::create_dir(&temporary).expect("a new folder");
+    let temporary_folders = || fs::read_dir(&temporary).expect("a folder").count();
     for signals in [&["-KILL"][..], &["-STOP", "-INT", "-TERM", "-CONT"]] {
         let mut command = folder.command(&["run", "--jobs", "2"]);
+        command.env("TMPDIR", &temporary);
         let mut child = command.stderr(Stdio::null()).spawn().expect("it starts");
         wait_until(|| groups().split_whitespace().count() == 4);
-        assert_eq!(alive(&groups()), 4);
+        assert_eq!((alive(&groups()), temporary_folders()), (4, 1));
         for signal in signals {
             send(signal, &child);
         }
         child.wait().expect("it ends");
-        wait_until(|| alive(&groups()) == 0);
+        wait_until(|| alive(&groups()) == 0 && temporary_folders() == 0);
         fs::remove_file(folder.path().join("groups")).expect("it was written");
     }
 }

@@ -45,12 +45,14 @@ const CHANGED: &str = "have since changed";
 /// A value that no check can confirm.
 const CLOCK: &str = "time.time()";
 const VARIABLE: &str = "float(os.environ['NOISE'])";
+/// A copy of all variables does not show which of them matter.
+const UNTRACKED: &str = "float(dict(os.environ)['NOISE'])";
 
 #[test]
 #[ignore = "needs Python"]
 fn a_changed_variable_file_or_package_reruns_the_cells() {
     let file = "float(os.read(os.open('../packages/noise', os.O_RDONLY), 9))";
-    for expression in [VARIABLE, file, "__import__('library').NOISE"] {
+    for expression in [UNTRACKED, file, "__import__('library').NOISE"] {
         let folder = paper(expression);
         let packages = folder.path().with_file_name("packages");
         fs::create_dir(&packages).expect("a new folder");
@@ -61,7 +63,7 @@ fn a_changed_variable_file_or_package_reruns_the_cells() {
             fs::write(packages.join("library.py"), format!("NOISE = {noise}")).expect("written");
             let (ran, errors) = run(&folder, noise, &[]);
             assert_eq!(ran, Some(12), "{expression}: {errors}");
-            let reason = if expression == VARIABLE {
+            let reason = if expression == UNTRACKED {
                 STALE
             } else {
                 CHANGED
@@ -78,7 +80,7 @@ fn a_changed_variable_file_or_package_reruns_the_cells() {
 #[test]
 #[ignore = "needs Python"]
 fn results_of_two_environments_are_not_combined() {
-    let folder = paper(VARIABLE);
+    let folder = paper(UNTRACKED);
     run(&folder, "0.5", &["--set", "start=3"]);
     run(
         &folder,
@@ -94,7 +96,7 @@ fn results_of_two_environments_are_not_combined() {
 #[test]
 #[ignore = "needs Python"]
 fn stale_results_stay_available_until_they_are_cleaned() {
-    let folder = paper(VARIABLE);
+    let folder = paper(UNTRACKED);
     run(&folder, "0.5", &[]);
     assert_eq!(run(&folder, "0.25", &["--allow-mixed"]).0, Some(0));
     let (ran, errors) = run(&folder, "0.25", &["--replicates", "1"]);
@@ -112,8 +114,7 @@ fn results_that_cannot_be_checked_are_kept_with_a_warning() {
     for (expression, reason) in [
         (CLOCK, "gives a different result in every run"),
         (
-            // A copy of all variables does not show which of them matter.
-            "float(dict(os.environ)['NOISE'])",
+            UNTRACKED,
             "no longer runs: the worker reported an error: ValueError",
         ),
     ] {
@@ -179,22 +180,56 @@ fn a_link_that_leads_to_another_folder_reruns_the_cells() {
 
 #[test]
 #[ignore = "needs Python"]
-fn a_changed_variable_that_cannot_be_checked_stops_the_run() {
-    let folder = paper(&format!("{CLOCK} + {VARIABLE}"));
-    let status = |noise| {
-        let output = folder.command(&["run"]).env("NOISE", noise).output();
-        let output = output.expect("the binary starts");
-        let is_named = String::from_utf8_lossy(&output.stderr).contains("`$NOISE` changed");
-        (output.status.code(), is_named)
-    };
+fn a_changed_variable_reruns_the_cells_even_if_no_result_shows_it() {
+    let folder = paper(&format!("0 * {VARIABLE}"));
     run(&folder, "1", &[]);
-    assert_eq!(status("2"), (Some(2), true));
-    run(&folder, "2", &["--allow-mixed"]);
-    assert_eq!(status("2"), (Some(0), false));
-    assert_eq!(status("3"), (Some(2), true));
-    folder.succeed(&["clean", "halving"]);
-    assert_eq!(run(&folder, "3", &[]).0, Some(12));
-    assert_eq!(status("3"), (Some(0), false));
+    let (ran, errors) = run(&folder, "2", &[]);
+    assert!(
+        ran == Some(12) && errors.contains("`$NOISE` changed"),
+        "{errors}"
+    );
+    assert_eq!(run(&folder, "3", &["--allow-mixed"]).0, Some(0));
+    assert_eq!(run(&folder, "3", &[]).0, Some(0));
+}
+
+#[test]
+#[ignore = "needs Python"]
+fn only_results_that_were_all_repeated_are_called_identical() {
+    let folder = paper("1");
+    folder.succeed(&["run"]);
+    assert!(folder.succeed(&["run"]).contains("Identical results"));
+    let printed = folder.succeed(&["run", "--allow-mixed"]).replace('\n', " ");
+    assert!(
+        printed.contains("from the cache and 0 of those checked"),
+        "{printed}"
+    );
+}
+
+#[test]
+#[ignore = "needs Python"]
+fn a_folder_or_file_that_the_worker_also_writes_remains_an_input() {
+    let folder = paper(&format!(
+        "{CLOCK} + len(os.listdir('../data')) + open(f'../data/{{time.time()}}.log', 'w').write('') \
+         + (file := open('../data/count', 'r+')).write(file.read()[:1])"
+    ));
+    fs::create_dir(folder.path().with_file_name("data")).expect("a new folder");
+    for name in ["count", "new", "count"] {
+        folder.write(&format!("../data/{name}"), "1");
+        let ran = [(); 3].map(|()| run(&folder, "", &[]).0);
+        assert_eq!(ran, [Some(12), Some(0), Some(0)], "{name}");
+    }
+}
+
+#[test]
+#[ignore = "needs Python"]
+fn merged_results_bring_the_record_of_their_inputs() {
+    let folder = paper(&format!("{CLOCK} + len(open('../table').read())"));
+    folder.write("../table", "1");
+    run(&folder, "", &["--store", "../other"]);
+    folder.succeed(&["merge", "../other"]);
+    folder.write("../table", "22");
+    let (ran, errors) = run(&folder, "", &[]);
+    assert!(ran == Some(12) && errors.contains("`../table`"), "{errors}");
 }
 
 #[test]

@@ -14,8 +14,7 @@ import os
 import sys
 from _thread import get_ident
 from importlib.machinery import SourceFileLoader
-
-import _reproduce_native as native
+from stat import S_ISDIR, S_ISLNK, S_ISREG
 
 # Importing `typing` would take longer than everything else here.
 TYPE_CHECKING = False
@@ -24,9 +23,11 @@ if TYPE_CHECKING:
     from typing import Any
 
 HERE = os.path.dirname(os.path.abspath(__file__))
-# The variable through which the first Python process tells its descendants of itself and of its supervisor.
+ENCODING = sys.getfilesystemencoding()
+STANDARD_LIBRARY = os.path.dirname(os.__file__)
+# The variable through which the first Python process tells its descendants of itself.
 FIRST = "REPRODUCE_OBSERVED"
-# The number of paths of one kind that a script's process reports. Modules and listed folders have no limit.
+# The number of paths that a process reports for each kind of look. Reads and listed folders have no limit.
 MAX_PATHS = 2000
 SYSTEM = ["/dev", "/proc", "/sys", "/usr/lib", "/usr/lib64", "/usr/local/lib"]
 # The folders in which packages keep their settings and resources. The project's own code may keep data there too.
@@ -37,7 +38,14 @@ CACHE_MODULES = ["huggingface_hub.file_download", "huggingface_hub._snapshot_dow
 CACHE_MODULES += ["transformers.dynamic_module_utils", "torch.hub", "torch._inductor.", "matplotlib.font_manager"]
 # The modules whose function writes to its second argument from compiled code.
 SAVERS = {"torch.serialization": "save", "torch.jit._serialization": "save", "safetensors.torch": "save_file"}
+TRACED_MODULES = {"shutil", "subprocess", "sqlite3.dbapi2"}
 OWN, STANDARD, PACKAGE = range(3)
+READING_MODES = ("r", "rb", "rt")
+# The starts of the names of functions that probably write to the path that they get.
+SAVING = ("write", "save", "sink", "dump", "export", "to_")
+# The most that a process copies of the files that it passes to a package, unless the package saves them.
+MAX_KEPT_FILES, MAX_KEPT_BYTES = 100, 256 << 20
+raw_stat, raw_fspath, raw_open_descriptor = os.stat, os.fspath, os.open
 raw_open = io.open
 # The wrapper of each function, by the function's `id`.
 wrappers: "dict[int, Traced]" = {}
@@ -68,6 +76,22 @@ def is_cached_bytecode(path: str) -> bool:
     return path.endswith(".pyc") and f".{sys.implementation.cache_tag}." in path
 
 
+def status_of(path: str, follows_link: bool = True) -> "os.stat_result | None":
+    """Returns a path's status if it has one. Unlike `os.path`, it hides no `TimeoutError` of a signal's handler."""
+    try:
+        return raw_stat(path, follow_symlinks=follows_link)
+    except OSError as error:
+        if error.errno is None:
+            raise
+        return None
+
+
+def is_folder(path: str) -> bool:
+    """Returns whether a path leads to a folder."""
+    status = status_of(path)
+    return bool(status and S_ISDIR(status.st_mode))
+
+
 def read_list(name: str) -> "list[str]":
     """Returns the NUL-terminated entries of a file. A relative name starts beside this one."""
     with raw_open(os.path.join(HERE, name), "rb") as file:
@@ -80,6 +104,32 @@ def append(path: str, entry: str) -> None:
         file.write(os.fsencode(entry) + b"\0")
 
 
+def opname(code: int) -> str:
+    """Returns the name of an instruction."""
+    import opcode
+
+    return opcode.opname[code]
+
+
+def discards_result(frame: "Any") -> bool:
+    """Returns whether the call that a frame is making is a statement of its own."""
+    following = map(opname, frame.f_code.co_code[frame.f_lasti + 2 :: 2])
+    return next((name for name in following if name != "CACHE"), "") == "POP_TOP"
+
+
+def texts_of(frame: "Any") -> "list[str]":
+    """Returns the texts and paths among the arguments of a function's frame, also in a list or behind a star."""
+    if not frame or frame.f_code.co_name.startswith("<") or "importlib" in frame.f_code.co_filename:
+        return []
+    code, variables = frame.f_code, frame.f_locals
+    stars = bin(code.co_flags & 0b1100).count("1")
+    values = [variables.get(name) for name in code.co_varnames[: code.co_argcount + code.co_kwonlyargcount + stars]]
+    for _ in range(2):
+        groups = [[*it.values()] if type(it) is dict else it if type(it) in (list, tuple) else [it] for it in values]
+        values = [value for group in groups if len(group) <= MAX_PATHS for value in group]
+    return [str(value) for value in values if type(value) is str or type(value).__name__ == "PosixPath"]
+
+
 def folders(paths: "list[str]") -> "tuple[str, ...]":
     """Returns the prefixes of these paths and of everything below them."""
     return tuple(os.path.join(os.path.realpath(path), "") for path in paths)
@@ -89,7 +139,7 @@ class Observer:
     """Appends the events of one process, and imports the project's modules from the run's copy."""
 
     def __init__(self) -> None:
-        mode, began, self.made, self.changed, *paths = read_list("settings")
+        mode, began, self.made, self.changed, self.originals, *paths = read_list("settings")
         self.is_isolated = mode == "isolated"
         self.store, self.root, self.project, self.copy, self.directory = folders(paths)
         self.began, self.shared = int(began), folders(read_list("shared"))
@@ -101,13 +151,25 @@ class Observer:
         self.caches = folders([os.environ[name] for name in CACHES if os.environ.get(name)])
         home, temporary = folders([os.path.expanduser("~"), os.environ.get("TMPDIR", "/tmp")])
         self.resources = (*folders(RESOURCES), home + ".", temporary + "torchinductor_")
-        # Nothing shows on whose behalf compiled code reads a file, so these folders count as the system's.
-        self.system = (*self.resources, *self.caches, *folders(["/usr", "/run", "/var/cache", *prefixes]))
+        self.system = (*self.resources, *self.caches)
         # The home folder, for one, has such folders inside it, although it may be the project's.
         self.enclosed = tuple(it for it in self.system if it.startswith(self.root) and it != self.root)
         self.tools = folders([os.path.join(prefix, "bin") for prefix in [*prefixes, os.path.expanduser("~/.local")]])
         self.pid = os.getpid()
-        self.reported: dict[str, set[str]] = {}
+        # Whether the main module is the user's file, if the command line shows that.
+        self.is_own: bool | None = None
+        # The status that the main thread has last asked to exit with, and its outermost frame.
+        self.exit: tuple[int, Any] = (0, None)
+        # The descriptor of the file of events, and the identity of that file.
+        self.events, self.events_identity = -1, (0, 0)
+        # The real path of each folder whose files `read` reports without further ado.
+        self.plain_folders: dict[str, str] = {}
+        self.kept_files = self.kept_bytes = 0
+        self.earlier_made: set[str] | None = None
+        # The paths that any run has made, and the length of the log that they come from.
+        self.all_made: set[str] = set()
+        self.log_length = 0
+        self.reported: dict[str, set[str]] = {"data": set()}
         self.real_folders: dict[str, str] = {}
         self.followed: set[str] = set()
         self.authors: dict[str, int] = {}
@@ -127,9 +189,11 @@ class Observer:
             handler(*arguments, **(keywords or {}))
         except RefusedError:
             raise
-        except (NotAPathError, FileNotFoundError):
-            pass
-        except Exception:  # noqa: BLE001 (no fault here may end the script)
+        except Exception as error:
+            if self.is_foreign(error):
+                raise
+            if isinstance(error, (NotAPathError, FileNotFoundError)):
+                return
             # Unlike an event, a folder can be made by a process that has run out of descriptors.
             try:
                 os.mkdir(os.path.join(HERE, "failed"))
@@ -138,16 +202,40 @@ class Observer:
         finally:
             self.busy.discard(thread)
 
+    def is_foreign(self, error: Exception) -> bool:
+        """Returns whether the program has raised an error within a handler, as its handler of a signal may."""
+        entry = error.__traceback__
+        while entry and entry.tb_frame.f_code.co_filename.startswith((HERE, STANDARD_LIBRARY, "<frozen")):
+            if is_installed(entry.tb_frame.f_code.co_filename):
+                return True
+            entry = entry.tb_next
+        return entry is not None
+
+    def emit(self, event: str) -> None:
+        """Appends an event in one write. The program may have closed the descriptor, and opened another file under it."""
+        try:
+            status = os.fstat(self.events)
+            is_open = (status.st_ino, status.st_dev) == self.events_identity
+        except OSError as error:
+            if error.errno is None:
+                raise
+            is_open = False
+        if not is_open:
+            self.events = raw_open_descriptor(HERE + "/events", os.O_WRONLY | os.O_APPEND | os.O_CREAT, 0o666)
+            status = os.fstat(self.events)
+            self.events_identity = (status.st_ino, status.st_dev)
+        os.write(self.events, (event + "\0").encode(ENCODING, "surrogateescape"))
+
     def report(self, kind: str, path: str, stamp: str = "") -> None:
         """Reports an event once."""
         reported = self.reported.setdefault(kind, set())
         if path not in reported:
             reported.add(path)
-            append(os.path.join(HERE, "events"), kind + " " + stamp + path)
+            self.emit(kind + " " + stamp + path)
 
     def is_full(self, kind: str) -> bool:
         """Returns whether no further path of a kind is reported."""
-        return (self.is_isolated or kind != "data") and len(self.reported.get(kind, ())) >= MAX_PATHS
+        return len(self.reported.get(kind, ())) >= MAX_PATHS
 
     def real_folder(self, folder: str) -> str:
         """Returns the real path of a folder with a final slash, or an empty text if it is installed."""
@@ -211,7 +299,31 @@ class Observer:
         """Returns whether a path changes too often, and matters too rarely, to be more than a hint."""
         return "/.git/" in path or self.is_private(path)
 
-    def read(self, name: "Any") -> None:
+    def called(self) -> "Any":
+        """Returns the frame of the function that the project's own code has called, unless that is compiled."""
+        *_, frame = None, *self.callers()
+        return frame
+
+    def is_named(self, path: str) -> bool:
+        """Returns whether the project's own code has passed a path, or a folder in a cache above it, to a package."""
+        names = [os.path.expanduser(name) for name in texts_of(self.called())]
+        return path in names or any(name.startswith(self.system) and path.startswith(name + "/") for name in names)
+
+    def read_again(self, name: str, descriptor: int) -> bool:
+        """Reports an open file in a folder that `read` has examined, as quickly as possible. Returns whether it could."""
+        folder, _, last = name.rpartition("/")
+        real = self.plain_folders.get(folder if name[0] == "/" else os.getcwd() + "/" + folder)
+        if real is None or last.endswith((".py", ".pyc", ".so")):
+            return False
+        path, reported = real + last, self.reported["data"]
+        if real and path not in reported:
+            status = os.fstat(descriptor)
+            if S_ISREG(status.st_mode):
+                self.emit(f"data {status.st_size} bytes at {status.st_mtime_ns}{path}")
+                reported.add(path)
+        return True
+
+    def read(self, name: "Any", kind: str = "data") -> None:
         """Reports a file that was read outside the copies, where access times do not show it."""
         name = as_path(name)
         if is_installed(name):
@@ -222,19 +334,22 @@ class Observer:
         elif is_cached_bytecode(name):
             # `bypass_bytecode_folder` leaves only installed modules here.
             return
-        kind = "module" if name.endswith((".py", ".pyc", ".so")) else "data"
+        kind = "module" if name.endswith((".py", ".pyc", ".so")) else kind
         path = self.locate(name)
+        if path and not path.startswith(self.system) and "/.git/" not in path or path.startswith(self.store):
+            folder = name.rpartition("/")[0]
+            real = "" if path.startswith(self.store) else path.rpartition("/")[0] + "/"
+            if name.endswith(path.rpartition("/")[2]):
+                self.plain_folders[folder if name[:1] == "/" else os.getcwd() + "/" + folder] = real
         if not path or path.startswith(self.store):
             return
         self.follow_links(os.path.dirname(name), path)
         if path in self.reported.get(kind, ()):
             return
-        if kind == "data" and self.is_full(kind):
-            self.report("truncated", "")
-        elif self.is_background(path):
+        status = status_of(path)
+        if self.is_background(path) and ("/.git/" in path or not self.is_named(path)):
             self.report("hint", path)
-        elif os.path.isfile(path):
-            status = os.stat(path)
+        elif status and S_ISREG(status.st_mode):
             self.report(kind, path, f"{status.st_size} bytes at {status.st_mtime_ns}")
 
     def follow_links(self, folder: str, file: str) -> None:
@@ -255,7 +370,7 @@ class Observer:
             if kind == "absent":
                 self.report("truncated", "")
             return
-        path = self.locate(path)
+        name, path = path, self.locate(path)
         # Python looks for a module's bytecode before it writes it. `read` reports the source instead.
         if not path or "/__pycache__/" in path or is_cached_bytecode(path) or path in self.reported.get(kind, ()):
             return
@@ -263,9 +378,11 @@ class Observer:
         if not any(frame.f_code.co_name in ("realpath", "resolve") for frame in self.callers()):
             is_direct = self.is_direct() and not self.is_within(("shutil",))
             self.incidental.update([] if is_direct else [path])
+            if not is_direct:
+                self.mention(name)
             if (is_direct or path.startswith((self.store, self.project))) and not self.is_background(path):
                 self.report(kind, path)
-            if not path.startswith(self.store) and not self.is_full("hint") and not os.path.isdir(path):
+            if not path.startswith(self.store) and not self.is_full("hint") and not is_folder(path):
                 self.report("hint", path)
 
     def list_folder(self, path: "Any" = None) -> None:
@@ -281,27 +398,186 @@ class Observer:
 
     def write(self, name: "Any", destroys: bool = True, follows_link: bool = True) -> None:
         """Reports a write outside the copies. Refuses to destroy a file that no run has made."""
-        path = self.locate(os.path.realpath(as_path(name)) if follows_link else name)
+        link = status_of(as_path(name), follows_link=False) if follows_link else None
+        path = self.locate(os.path.realpath(as_path(name)) if link and S_ISLNK(link.st_mode) else name)
         if destroys and path in self.incidental:
             self.report("ensured", path)
         if not path or path.startswith(self.store) or "/__pycache__" in path or path in self.reported.get("made", ()):
             return
         if self.is_private(path):
             return
-        status = os.stat(path) if os.path.isfile(path) and os.path.getsize(path) else None
-        is_old = status and status.st_mtime_ns <= self.began
-        if destroys and is_old and not (path + "/").startswith(self.shared) and path not in read_list("made"):
+        found = status_of(path)
+        status = found if found and S_ISREG(found.st_mode) and found.st_size else None
+        if destroys and status and not (path + "/").startswith(self.shared) and self.is_users(path, status):
             self.report("refused", path)
             raise RefusedError(1, "a run of a study may not overwrite or delete this file", path)
-        if (destroys or not status) and not os.path.isdir(path):
+        if (destroys or not status) and not (found and S_ISDIR(found.st_mode)):
             append(self.made, path)
             self.report("made", path)
-            if not os.path.exists(path):
+            if not found:
                 self.report("created", path)
         elif status and path not in self.reported.get("written", ()):
             append(self.changed, path)
+            # An update that Python makes is allowed.
+            if self.is_isolated and status_of(self.originals + path):
+                os.unlink(self.originals + path)
         if status:
             self.report("written", path)
+
+    def is_preparing(self, frame: "Any") -> bool:
+        """Returns whether a frame that converts a path is outside the standard library."""
+        file = frame.f_code.co_filename
+        if file.startswith(("<frozen", HERE)) or (file.startswith(STANDARD_LIBRARY) and not is_installed(file)):
+            self.authors[file] = STANDARD
+            return False
+        return True
+
+    def mention(self, name: "Any", *_: object, **__: object) -> None:
+        """Handles a path that is being prepared, probably for compiled code, if the project's own code has named it."""
+        name = as_path(name)
+        called = None if is_installed(name) else self.called()
+        is_own = not called and not is_installed(name)
+        texts = texts_of(called) if called and self.author(called) == PACKAGE else []
+        if not is_own and name not in texts:
+            return
+
+        name = os.path.expanduser(name)
+        status = status_of(name)
+        is_saved = "w" in texts or any(frame.f_code.co_name.startswith(SAVING) for frame in self.callers())
+        if status and S_ISREG(status.st_mode):
+            self.expose(name, is_read=not is_saved, is_written=is_saved or "a" in texts or "r+" in texts)
+        elif status:
+            return
+        elif any(wildcard in name for wildcard in "*?["):
+            self.expand(name)
+        elif is_saved:
+            self.write(name, destroys=False)
+        else:
+            self.expect(name)
+
+    def expect(self, name: str) -> None:
+        """Reports a missing file that compiled code or another program may look for or create."""
+        path = self.locate(name)
+        if path and not path.startswith(self.store) and not self.is_background(path) and not self.is_full("expected"):
+            self.report("expected", path)
+
+    def expose(self, name: str, is_read: bool, is_written: bool) -> None:
+        """Reports a file that compiled code or another program may use. A study first keeps its contents."""
+        if is_read:
+            self.read(name, "mentioned")
+        path = self.locate(os.path.realpath(name))
+        status = path and not path.startswith(self.store) and not self.is_background(path) and status_of(path)
+        if not status:
+            return
+        if is_written:
+            self.report("writable" if is_read else "saved", path)
+        if status.st_size and not (path + "/").startswith(self.shared) and self.is_users(path, status):
+            self.kept_files, self.kept_bytes = self.kept_files + 1, self.kept_bytes + status.st_size
+            if not is_read or (self.kept_files <= MAX_KEPT_FILES and self.kept_bytes <= MAX_KEPT_BYTES):
+                self.keep(path, status)
+
+    def keep(self, path: str, status: os.stat_result) -> None:
+        """Copies a file to the study's originals, as `originals.rs` describes."""
+        copy = self.originals + path
+        if status_of(copy) or not os.access(path, os.R_OK | os.W_OK):
+            return
+        os.makedirs(os.path.dirname(copy), exist_ok=True)
+        partial = f"{copy}.{os.getpid()}-{get_ident()}.partial"
+        descriptor = raw_open_descriptor(partial, os.O_WRONLY | os.O_CREAT, 0o600)
+        with raw_open(descriptor, "wb") as target, raw_open(path, "rb") as source:
+            target.writelines(iter(lambda: source.read(1 << 20), b""))
+        os.utime(partial, ns=(status.st_atime_ns, status.st_mtime_ns))
+        # Another run may have begun to overwrite the file, after keeping it.
+        now = status_of(path)
+        os.rename(partial, copy) if now and now.st_mtime_ns == status.st_mtime_ns else os.unlink(partial)
+
+    def expand(self, pattern: str) -> None:
+        """Reports the folders that a pattern lists, and the files that it matches."""
+        if pattern in self.followed:
+            return
+        self.followed.add(pattern)
+        import glob
+
+        parts = pattern.split("/")
+        for index, part in enumerate(parts):
+            if glob.has_magic(part):
+                above = "/".join([*parts[: index + (part == "**")], ""]) or "."
+                for folder in glob.glob(above, recursive=True) or [above]:
+                    self.list_folder(folder)
+        for name in glob.glob(pattern, recursive=True):
+            self.read(name)
+
+    def start_program(self, args: "Any", *_: object, **keywords: "Any") -> None:
+        """Reports the files that the command of a child process names."""
+        if keywords.get("cwd") is not None or not self.is_direct():
+            return
+        words = args if type(args) in (list, tuple) else as_path(args).replace(">", " ").replace("<", " ").split()
+        for word in words:
+            name = as_path(word).rpartition("=")[2].strip("'\";")
+            if "/" not in name or name.startswith(("/bin/", "/usr/bin/", *self.tools)):
+                continue
+            status = status_of(name)
+            if status and S_ISREG(status.st_mode):
+                is_program = status.st_mode & 0o100 and "." not in os.path.basename(name)
+                self.read(name) if is_program else self.expose(name, is_read=True, is_written=True)
+            elif not status and is_folder(os.path.dirname(name)):
+                self.expect(name)
+
+    def connect(self, database: "Any", *_: object, **__: object) -> None:
+        """Handles `sqlite3.connect`, which opens a database for writing even if it is only read."""
+        name = as_path(database)
+        name = name[len("file:") :].partition("?")[0] if name.startswith("file:") else name
+        path = "" if name in ("", ":memory:") else self.locate(name)
+        if not path or path.startswith(self.store):
+            return
+        if not status_of(path):
+            self.write(name, destroys=False)
+            if not self.is_isolated and not self.is_private(path):
+                self.report("absent", path)
+                self.report("module", path, "0 bytes at 0")
+            return
+
+        # Recent changes may still be in the write-ahead log.
+        log = status_of(path + "-wal")
+        for file in [name, *([name + "-wal"] if log and log.st_size and log.st_mtime_ns <= self.began else [])]:
+            self.read(file)
+            self.report("writable", self.locate(file))
+        for ending in ["-wal", "-shm", "-journal"]:
+            self.report("ensured", path + ending)
+
+    def request_exit(self, status: "Any" = None) -> None:
+        """Notes the status of a `SystemExit`, which the interpreter shows to no hook."""
+        frame = sys._getframe()
+        while frame.f_back:
+            frame = frame.f_back
+        if frame.f_globals.get("__name__") in ("__main__", "runpy"):
+            self.exit = (int(status) & 0xFF if isinstance(status, int) else int(status is not None), frame)
+
+    def finish(self) -> None:
+        """Reports the end of the interpreter, which keeps an uncaught exception as `sys.last_value`."""
+        status, frame = self.exit
+        # The program has caught its `SystemExit` if its outermost frame has returned.
+        is_exit = status and not opname(frame.f_code.co_code[frame.f_lasti]).startswith("RETURN")
+        self.end(1 if hasattr(sys, "last_value") else status if is_exit else 0)
+
+    def is_users(self, path: str, status: os.stat_result) -> bool:
+        """Returns whether a file is from before the command, and not as a run has left it."""
+        if status.st_mtime_ns > self.began:
+            return False
+        if self.earlier_made is None:
+            self.earlier_made = set(read_list("made"))
+        if path in self.earlier_made:
+            return False
+        if status.st_ctime_ns <= self.began or not status_of(self.made):
+            return True
+
+        # A file that a run has unpacked has an old time of modification.
+        with raw_open(self.made, "rb") as log:
+            log.seek(self.log_length)
+            entries = log.read().split(b"\0")[:-1]
+        self.log_length += sum(len(entry) + 1 for entry in entries)
+        self.all_made.update(map(os.fsdecode, entries))
+        return path not in self.all_made
 
     def open(self, file: "Any", mode: str = "r", *_: object, **__: object) -> None:
         """Handles `open` and `io.FileIO`."""
@@ -317,59 +593,33 @@ class Observer:
         if flags & (os.O_WRONLY | os.O_CREAT | os.O_TRUNC):
             self.write(path, bool(flags & os.O_TRUNC))
 
-    def open_natively(self, thread: int, folder: int, address: int, flags: int) -> None:
-        """Handles the system call `open`, in the supervisor."""
-        try:
-            name = native.requested_path(thread, folder, address)
-        except OSError as error:
-            if isinstance(error, PermissionError) and thread == self.pid:
-                self.report("blind", "")
-            return
-        # The system's libraries have a version in their names.
-        path = "" if is_installed(name) or "/__pycache__/" in name or ".so." in name else self.locate(name)
-        if not path or path.startswith(self.store) or (path.startswith(self.system) and not self.is_in_root(path)):
-            return
-        # Git reads the whole working tree to describe it.
-        if "/.git/" in path or os.path.basename(os.readlink(f"/proc/{thread}/exe")) == "git":
-            return
-
-        # SQLite, for one, opens every file for writing, and keeps temporary ones that several runs share.
-        if flags & os.O_CREAT and not os.path.exists(path):
-            self.write(path, destroys=False)
-        elif flags & (os.O_WRONLY | os.O_RDWR) and os.path.isfile(path):
-            if os.stat(path).st_mtime_ns > self.began and self.is_made(path):
-                self.report("made", path)
-            self.report("writable", path)
-        if not flags & (os.O_WRONLY | os.O_TRUNC) and path not in self.reported.get("made", ()):
-            self.read(name)
-
-    def is_made(self, path: str) -> bool:
-        """Returns whether any run has made a file."""
-        return path in self.reported.get("made", ()) or (os.path.exists(self.made) and path in read_list(self.made))
-
-    def notify(self, call: str, thread: int, *arguments: int) -> None:
-        """Handles a system call, in the supervisor."""
-        # The supervisor was forked within a handler.
-        self.busy.clear()
-        if call == "open":
-            self.handle(self.open_natively, (thread, *arguments))
-        else:
-            self.handle(self.report_process, ("exited", thread, *arguments))
-
     def report_process(self, *words: object) -> None:
         """Reports a step in the life of a script's process. `ending.rs` describes the words."""
         if self.is_isolated:
-            append(os.path.join(HERE, "events"), " ".join(map(str, ("process", *words))))
+            self.emit(" ".join(map(str, ("process", *words))))
 
     def end(self, status: int = 0) -> None:
         """Reports that this process is ending by itself. Its forks are left to it."""
         if os.getpid() == self.pid:
             self.report_process("ended", self.pid, status, int(self.runs_own_file()))
 
-    def runs_own_file(self) -> bool:
-        """Returns whether the main module is the user's file."""
-        file = (getattr(sys, "argv", None) or [""])[0]
+    def is_own_file(self, file: str) -> bool:
+        """Returns whether a main module's file is the user's."""
         return os.path.isfile(file) and not os.path.realpath(file).startswith(self.tools) and bool(self.locate(file))
+
+    def runs_own_file(self) -> bool:
+        """Returns whether the main module is the user's file. A spawned child imports that under another name."""
+        if self.is_own is not None:
+            return self.is_own
+        main = sys.modules["__main__"]
+        file = main.__spec__.origin if main.__spec__ else (getattr(sys, "argv", None) or [""])[0]
+        return main.__name__ == "__main__" and self.is_own_file(file or "")
+
+    def notice(self, frame: "Any", is_result: bool = False) -> None:
+        """Reports that the code of a frame gets the status of a failed child, unless it discards a call's result."""
+        is_passed_on = frame.f_globals.get("__name__") in ("os", "subprocess")
+        if not is_passed_on and not (is_result and discards_result(frame)):
+            self.report_process("noticed")
 
     def remove(self, *paths: "Any", **keywords: "Any") -> None:
         """Handles the removal of a file, or a move, which destroys both files."""
@@ -423,7 +673,7 @@ class Observer:
                 spec = finder.find_spec(name, path, target)
         if spec and spec.has_location:
             self.handle(self.redirect, (spec,))
-            if name in SAVERS or name == "shutil":
+            if name in SAVERS or name in TRACED_MODULES:
                 execute = spec.loader.exec_module
                 spec.loader.exec_module = lambda module: trace_module(module, execute(module))
         return spec
@@ -478,10 +728,98 @@ class Traced:
             raise
 
 
+class TracedOpen(Traced):
+    """Replaces `open`, with a short cut for the many files of a dataset."""
+
+    def __call__(self, *arguments: "Any", **keywords: "Any") -> "Any":
+        mode = arguments[1] if len(arguments) > 1 else keywords.get("mode", "r")
+        kind = type(arguments[0]) if observer and arguments and mode in READING_MODES else None
+        if kind is not str and getattr(kind, "__name__", "") != "PosixPath" or "opener" in keywords:
+            return super().__call__(*arguments, **keywords)
+
+        try:
+            file = self.__wrapped__(*arguments, **keywords)
+        except FileNotFoundError as error:
+            observer.handle(observer.look, (error.filename,), {"kind": "absent"})
+            raise
+        try:
+            is_reported = not observer.busy and observer.read_again(str(arguments[0]), file.fileno())
+        except OSError as error:
+            if observer.is_foreign(error):
+                raise
+            is_reported = False
+        if not is_reported:
+            observer.handle(self.handler, arguments, keywords)
+        return file
+
+
+class TracedPath(Traced):
+    """Replaces `os.fspath`, which most functions of the standard library call too."""
+
+    def __call__(self, path: "Any") -> "Any":
+        name = raw_fspath(path)
+        # An exit handler has no caller.
+        caller = observer and sys._getframe().f_back
+        if caller and observer.authors.get(caller.f_code.co_filename) != STANDARD and observer.is_preparing(caller):
+            observer.handle(self.handler, (name,))
+        return name
+
+
+def returning_status(function: "Any") -> "Any":
+    """Wraps a function that returns a child's exit status."""
+
+    def traced(*arguments: "Any", **keywords: "Any") -> "Any":
+        status = function(*arguments, **keywords)
+        if status and observer:
+            observer.handle(observer.notice, (sys._getframe(1), True))
+        return status
+
+    for name in ["__module__", "__name__", "__qualname__", "__doc__"]:
+        setattr(traced, name, getattr(function, name))
+    vars(traced)["__wrapped__"] = function
+    return traced
+
+
+class TracedSystem(Traced):
+    """Replaces `os.system`."""
+
+    def __call__(self, *arguments: "Any", **keywords: "Any") -> "Any":
+        if observer:
+            observer.handle(observer.start_program, arguments)
+        status = self.__wrapped__(*arguments, **keywords)
+        if status and observer:
+            observer.handle(self.handler, (sys._getframe(1), True))
+        return status
+
+
+def trace_statuses(subprocess: "Any") -> None:
+    """Finds out whether a script looks at the failure of its child, which is then left to it."""
+
+    def get(self: "Any") -> "Any":
+        status = vars(self).get("returncode")
+        if status and observer:
+            observer.handle(observer.notice, (sys._getframe(1),))
+        return status
+
+    for owner in (subprocess.Popen, subprocess.CompletedProcess):
+        owner.returncode = property(get, lambda self, status: vars(self).update(returncode=status))
+    for owner, name in [(subprocess.Popen, "wait"), (subprocess, "call")]:
+        setattr(owner, name, returning_status(getattr(owner, name)))
+    # The script either catches this error or fails itself.
+    error = subprocess.CalledProcessError
+    error.__init__ = preceded(error.__init__, lambda *_, **__: observer.report_process("noticed"))
+
+
 def trace_module(module: "Any", _: None = None) -> None:
     """Wraps the function of a module that has just been imported."""
     if module.__name__ == "shutil":
         Traced(module, "rmtree", observer.remove_tree)
+    elif module.__name__ == "subprocess":
+        module.Popen.__init__ = preceded(module.Popen.__init__, observer.start_program)
+        if observer.is_isolated:
+            trace_statuses(module)
+    elif module.__name__ == "sqlite3.dbapi2":
+        Traced(module, "connect", observer.connect)
     elif module.__name__ in SAVERS:
         Traced(module, SAVERS[module.__name__], observer.save)
 
@@ -500,8 +838,11 @@ def preceded(method: "Any", handler: "Callable[..., None]") -> "Any":
 
 def trace_files() -> None:
     """Wraps the functions through which Python reaches files."""
-    vars(builtins)["open"] = vars(_io)["open"] = Traced(io, "open", observer.open, looks=True)
+    vars(builtins)["open"] = vars(_io)["open"] = TracedOpen(io, "open", observer.open, looks=True)
     Traced(os, "open", observer.open_descriptor, looks=True)
+    TracedPath(os, "fspath", observer.mention)
+    Traced(os.path, "expanduser", observer.mention)
+    TracedSystem(os, "system", observer.notice)
     Traced(os, "truncate", lambda path, length: observer.write(path))
     handlers: dict[str, Any] = {"stat lstat access": observer.look, "listdir scandir": observer.list_folder}
     handlers.update({"remove unlink rename replace": observer.remove}, mkdir=observer.make_folder)
@@ -518,8 +859,8 @@ def trace_files() -> None:
 
     members = {"__init__": preceded(raw.__init__, observer.open), "__module__": "io"}
     vars(io)["FileIO"] = AnyFileIO("FileIO", (raw,), members)
-    if "shutil" in sys.modules:
-        trace_module(sys.modules["shutil"])
+    for name in TRACED_MODULES & set(sys.modules):
+        trace_module(sys.modules[name])
 
 
 def bypass_bytecode_folder() -> None:
@@ -564,46 +905,51 @@ def trace_variables() -> None:
     environ.__getitem__, environ.__iter__ = preceded(environ.__getitem__, observer.read_variable), names
 
 
-def trace_system_calls(supervisor: int) -> None:
-    """Joins the supervisor of the first Python process, or starts one in that process."""
-    if not supervisor:
-        try:
-            supervisor = native.start(observer.notify)
-        except (ImportError, OSError, ValueError):
-            supervisor = 0
-    if not supervisor:
-        observer.report("blind", "")
-        return
-    native.allow(supervisor)
-    if hasattr(os, "register_at_fork"):
-        os.register_at_fork(after_in_child=lambda: native.allow(supervisor))
-    os.environ[FIRST] += f" {supervisor}"
+def trace_exits(file: "str | None") -> None:
+    """Wraps the ways in which a script asks for an exit status. `file` is its main module, if that is the user's."""
+    Traced(sys, "exit", observer.request_exit)
+    quitter: Any = type(getattr(builtins, "exit", None))
+    if quitter.__name__ == "Quitter":
+        quitter.__call__ = preceded(quitter.__call__, observer.request_exit)
+
+    def system_exit(*arguments: object) -> SystemExit:
+        observer.handle(observer.request_exit, arguments[:1])
+        return SystemExit(*arguments)
+
+    if file:
+        with raw_open(file, "rb") as script:
+            text = script.read()
+        # A function can replace the class only where no `except` needs it.
+        if text.count(b"SystemExit") == text.count(b"raise SystemExit(") > 0:
+            vars(sys.modules["__main__"])["SystemExit"] = system_exit
 
 
 def trace_process() -> None:
-    """Reports the start of this process, and prepares to report its system calls and its end."""
-    hook, _, ancestor = os.environ.get(FIRST, "").rpartition(":")
-    first, _, supervisor = ancestor.partition(" ") if hook == HERE else (str(observer.pid), "", "")
+    """Reports the start of this process, and prepares to report its end."""
+    hook, _, first = os.environ.get(FIRST, "").rpartition(":")
+    first = first if hook == HERE else str(observer.pid)
     os.environ[FIRST] = f"{HERE}:{first}"
-    trace_system_calls(int(supervisor or 0))
 
     arguments = getattr(sys, "orig_argv", None) or getattr(sys, "argv", [])
-    # A module's file is unknown until it runs.
-    is_own = getattr(sys, "argv", [])[:1] == ["-m"] or observer.runs_own_file()
+    # A module's file is unknown until it runs. Before Python 3.8, so are the arguments.
+    file = getattr(sys, "argv", [None])[0]
+    if file is not None and file != "-m":
+        observer.is_own = observer.is_own_file(file)
+    is_own = file == "-m" or bool(observer.is_own)
     # A shell makes its background jobs ignore Ctrl-C.
     is_background = _signal.getsignal(_signal.SIGINT) == _signal.SIG_IGN
     place = "nested" if int(first) != observer.pid else "background" if is_background else "foreground"
     observer.report_process("began", observer.pid, place, int(is_own), ascii(arguments))
 
-    # The interpreter keeps an uncaught exception under this name.
-    atexit.register(lambda: observer.handle(observer.end, (int(hasattr(sys, "last_value")),)))
+    atexit.register(lambda: observer.handle(observer.finish, ()))
+    if observer.is_isolated:
+        trace_exits(file if observer.is_own else None)
     Traced(os, "_exit", observer.end)
     for name in ["execv", "execve"]:
         Traced(os, name, lambda *_, **__: observer.end())
 
 
 observer = Observer()
-# The supervisor is a fork, which must keep the original functions.
 observer.handle(trace_process, ())
 observer.handle(observer.search, ("sitecustomize", list(sys.path_importer_cache)))
 observer.handle(observer.read, (getattr(sys, "argv", [""])[0],))

@@ -1,12 +1,13 @@
 //! Finds the crash of a Python process that a wrapper has hidden, as `python train.py | tee log` does.
 //!
-//! The hook reports three steps of a process. `OWN` is 1 if its main module is the user's file.
+//! The hook reports the steps of a process. `OWN` is 1 if its main module is the user's file.
 //!
 //! | Event | Meaning |
 //! |---|---|
 //! | `began PID PLACE OWN COMMAND` | It has started in a shell's `foreground` or `background`, or `nested` in another Python. |
 //! | `ended PID STATUS OWN` | The interpreter is exiting. The status is 1 after an uncaught exception. |
-//! | `exited PID STATUS` | The system has received its exit status. |
+//! | `exited PID STATUS` | It is the command's own process, whose exit status is known. |
+//! | `noticed` | Some Python has looked at the status of a failed child, and is left to deal with it. |
 
 /// Where a process was started.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -76,6 +77,13 @@ impl Endings {
                     process.state = State::Exited(status.parse().unwrap_or(1));
                 }
             }
+            ["noticed"] => {
+                // A shell may lie between the two, so the child is not known.
+                let nested = self.0.iter_mut().filter(|it| it.place == Place::Nested);
+                for process in nested.filter(|it| it.state != State::Began) {
+                    process.runs_own_file = false;
+                }
+            }
             _ => {}
         }
     }
@@ -143,6 +151,13 @@ mod tests {
             assert_eq!(failure(&format!("{events}; {TRAINS}")), None, "{events}");
             assert!(failure(events).is_some(), "{events}");
         }
+    }
+
+    #[test]
+    fn a_failure_that_the_parent_has_noticed_is_left_to_it() {
+        let child = "began 1 nested 1 probe; ended 1 1 1";
+        assert_eq!(failure(&format!("{child}; noticed; {TRAINS}")), None);
+        assert!(failure(&format!("noticed; {child}; {TRAINS}")).is_some());
     }
 
     #[test]

@@ -44,9 +44,34 @@ pub fn matches_pattern(name: &str, pattern: &str) -> bool {
         .any(|index| matches_pattern(&name[index..], rest))
 }
 
+/// Returns the variables that a shell script expands outside its comment lines.
+pub fn expanded_variables(script: &str) -> impl Iterator<Item = &str> {
+    let code = script
+        .lines()
+        .filter(|it| !it.trim_start().starts_with('#'));
+    code.flat_map(|line| line.split('$').skip(1))
+        .filter_map(|rest| {
+            let rest = rest.strip_prefix('{').unwrap_or(rest);
+            let name = rest
+                .split(|c: char| !c.is_alphanumeric() && c != '_')
+                .next()?;
+            name.starts_with(|c: char| c.is_ascii_alphabetic())
+                .then_some(name)
+        })
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_script_expands_named_variables() {
+        let script = " # $COMMENT\necho $1 ${SIZE:-2}/$DATA_2.csv $(date) $_";
+        assert_eq!(
+            Vec::from_iter(expanded_variables(script)),
+            ["SIZE", "DATA_2"]
+        );
+    }
 
     #[test]
     fn a_star_matches_any_characters() {

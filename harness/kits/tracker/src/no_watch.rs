@@ -1,7 +1,9 @@
 //! Replaces `watch.rs` on systems without inotify, where reads cannot be observed.
 
-use std::collections::BTreeSet;
-use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+use crate::observed::Accesses;
+use crate::region::Region;
 
 /// A watch that never starts.
 #[derive(Debug)]
@@ -9,17 +11,12 @@ pub enum Watch {}
 
 impl Watch {
     /// Returns `None`.
-    pub fn start(_: &Path, _: impl Fn(&Path) -> bool) -> Option<Self> {
+    pub fn start(_: Arc<Region>) -> Option<Self> {
         None
     }
 
     /// Cannot be called.
-    pub const fn poll(&mut self) {
-        match *self {}
-    }
-
-    /// Cannot be called.
-    pub const fn take(&mut self) -> [BTreeSet<PathBuf>; 2] {
+    pub const fn take(&mut self) -> Accesses {
         match *self {}
     }
 }

@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 
 use crate::ending::Endings;
 use crate::fingerprint::stamp;
-use crate::names::matches_pattern;
+use crate::names::{expanded_variables, matches_pattern};
 use crate::observer::{VARIABLE, split_stamp};
 
 /// The variables that decide which packages Python finds.
@@ -22,11 +22,35 @@ fn matches_any(name: &str, patterns: &str) -> bool {
     patterns.any(|pattern| matches_pattern(name, pattern))
 }
 
+/// The stamp of a read that came before the file's present version.
+const EARLIER: &str = "earlier";
+
+/// What a watch has seen, by real path.
+#[derive(Debug, Default)]
+pub struct Accesses {
+    /// The files that were read and never written.
+    pub read: BTreeSet<PathBuf>,
+    /// The files that were written.
+    pub written: BTreeSet<PathBuf>,
+    /// The files that were written once after a read, perhaps by the user.
+    pub edited: BTreeSet<PathBuf>,
+    /// The other files that were both read and written.
+    pub rewritten: BTreeSet<PathBuf>,
+    /// The folders that were listed.
+    pub listed: BTreeSet<PathBuf>,
+    /// The links that lead to what was read or listed.
+    pub links: BTreeSet<PathBuf>,
+    /// Whether the watch may have missed something.
+    pub has_gaps: bool,
+}
+
 /// The real paths and the variables that Python has reported, by the kinds of event in `_reproduce_observer.py`.
 #[derive(Debug, Default)]
 pub struct Observed {
     events: BTreeMap<String, BTreeSet<PathBuf>>,
     reads: BTreeSet<(PathBuf, String)>,
+    /// The files that were made before any read of them.
+    replaced: BTreeSet<PathBuf>,
     endings: Endings,
     /// The outside paths that runs have made.
     pub made: BTreeSet<PathBuf>,
@@ -38,10 +62,22 @@ impl Observed {
     /// Parses NUL-terminated entries, each of which is a kind, a space and the details.
     pub(crate) fn parse(bytes: &[u8]) -> Self {
         let mut observed = Self::default();
+        let mut mentioned = BTreeMap::new();
         for entry in bytes.split(|byte| *byte == 0) {
             let mut parts = entry.splitn(2, |byte| *byte == b' ');
             match (parts.next(), parts.next()) {
                 (Some(b"module" | b"data"), Some(read)) => observed.reads.extend(split_stamp(read)),
+                (Some(b"mentioned"), Some(read)) => mentioned.extend(split_stamp(read)),
+                (Some(b"made"), Some(name)) => {
+                    // Its path was prepared for this write, and not for a read.
+                    let file = PathBuf::from(OsStr::from_bytes(name));
+                    mentioned.remove(&file);
+                    observed.add("made", file);
+                }
+                (Some(b"expected"), Some(name)) => {
+                    let file = PathBuf::from(OsStr::from_bytes(name));
+                    observed.add(if file.is_file() { "made" } else { "looked" }, file);
+                }
                 (Some(b"process"), Some(words)) => {
                     observed.endings.add(&String::from_utf8_lossy(words));
                 }
@@ -54,21 +90,75 @@ impl Observed {
                 _ => {}
             }
         }
+        observed.reads.extend(mentioned);
         observed
     }
 
     fn add(&mut self, kind: &str, name: PathBuf) {
+        if matches!(kind, "made" | "saved") && !self.has_read(&name) {
+            self.replaced.insert(name.clone());
+        }
         self.events.entry(kind.to_owned()).or_default().insert(name);
     }
 
-    /// Adds a file whose read was noticed in another way.
-    pub fn add_read(&mut self, file: PathBuf) {
-        let stamp = stamp(&file);
-        self.reads.insert((file, stamp));
+    /// Adds what a watch has seen.
+    pub fn add_accesses(&mut self, accesses: Accesses) {
+        for file in accesses.read {
+            let stamp = stamp(&file);
+            self.reads.insert((file, stamp));
+        }
+        for file in accesses.edited {
+            self.reads.insert((file, EARLIER.to_owned()));
+        }
+        for file in accesses.rewritten {
+            self.reads.insert((file.clone(), EARLIER.to_owned()));
+            self.add("written", file);
+        }
+        for (kind, paths) in [("listed", accesses.listed), ("link", accesses.links)] {
+            paths.into_iter().for_each(|path| self.add(kind, path));
+        }
+    }
+
+    /// Adds a path that the program may have looked for unseen.
+    pub fn add_look(&mut self, path: PathBuf) {
+        self.add("looked", path);
+    }
+
+    /// Adds the variables that a shell script expands, since a shell reads them unseen.
+    pub fn add_shell_script(&mut self, script: &str) {
+        for name in expanded_variables(script) {
+            self.add("variable", name.into());
+        }
+    }
+
+    /// Adds that the command's own process has succeeded, however its Python has ended.
+    pub fn add_success(&mut self, process: u32) {
+        self.endings.add(&format!("exited {process} 0"));
+    }
+
+    /// Returns whether an outside file was read.
+    pub fn has_read(&self, file: &Path) -> bool {
+        let mut later = self.reads.range((file.to_owned(), String::new())..);
+        later.next().is_some_and(|(other, _)| other == file)
+    }
+
+    /// Returns whether a file was made before any read of it.
+    pub(crate) fn has_replaced_unread(&self, file: &Path) -> bool {
+        self.replaced.contains(file)
+    }
+
+    /// Returns the files and folders whose use the hook has explained, and about which a watch knows less.
+    pub(crate) fn explained(&self) -> impl Iterator<Item = &PathBuf> {
+        let kinds = ["made", "saved", "package", "searched"].into_iter();
+        let reads = self.reads.iter().map(|(file, _)| file);
+        reads.chain(kinds.flat_map(|kind| self.of(kind)))
     }
 
     /// Adds the paths and variables of later events.
     pub fn merge(&mut self, later: Self) {
+        let mut replaced = later.replaced;
+        replaced.retain(|file| !self.has_read(file));
+        self.replaced.extend(replaced);
         self.reads.extend(later.reads);
         for (kind, names) in later.events {
             self.events.entry(kind).or_default().extend(names);
@@ -129,22 +219,30 @@ impl Observed {
         self.events.get(kind).is_some_and(|it| it.contains(path))
     }
 
-    /// Counts the files that compiled code has opened for reading and writing as written, if they have changed since.
-    pub(crate) fn settle_writable(&mut self) {
-        let writable = self.events.remove("writable").unwrap_or_default();
-        let changed: Vec<PathBuf> = self
-            .reads()
-            .filter(|(file, old)| writable.contains(file) && stamp(file) != *old)
-            .map(|(file, _)| file)
+    /// Decides about the files that compiled code may have written. Those that have changed since they were read count
+    /// as written. Those that `is_new_output` accepts, such as a database that all runs fill, are no inputs.
+    pub(crate) fn settle_writable(&mut self, is_new_output: impl Fn(&Path) -> bool) {
+        let files: Vec<PathBuf> = self
+            .of("writable")
+            .chain(self.of("saved"))
+            .cloned()
             .collect();
-        for file in changed {
-            self.add("written", file);
+        for file in files {
+            let versions = self.reads.range((file.clone(), String::new())..);
+            let versions: Vec<_> = versions
+                .take_while(|(it, _)| *it == file)
+                .cloned()
+                .collect();
+            if versions.is_empty() || versions.iter().any(|(_, old)| stamp(&file) != *old) {
+                self.add("written", file.clone());
+            }
+            if is_new_output(&file) {
+                for version in &versions {
+                    self.reads.remove(version);
+                }
+                self.add("made", file);
+            }
         }
-    }
-
-    /// Returns whether Python has started, and the files that its compiled libraries open are among the events.
-    pub fn sees_compiled_code(&self) -> bool {
-        self.has("started") && !self.has("blind")
     }
 
     /// Says how a Python process has failed, if one has that the run depends on.

@@ -6,11 +6,16 @@ use std::fs::{self, File};
 use std::io::{Read as _, Seek as _, SeekFrom, Write as _};
 use std::os::unix::ffi::OsStrExt as _;
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 use std::time::{SystemTime, UNIX_EPOCH};
 use std::{env, io};
 
+use kit_process::TemporaryFolder;
+
 use crate::fingerprint::stamp;
-use crate::observed::Observed;
+use crate::observed::{Accesses, Observed};
+use crate::region::Region;
+use crate::watch::Watch;
 
 /// The variable through which Python finds the hook.
 pub const VARIABLE: &str = "PYTHONPATH";
@@ -20,7 +25,7 @@ const WRITTEN: &str = ".written";
 /// The same for the other paths that runs have written. Unlike those, they remain protected.
 const CHANGED: &str = ".changed";
 
-const MODULES: [(&str, &str); 3] = [
+const MODULES: [(&str, &str); 2] = [
     (
         "sitecustomize.py",
         include_str!("../python/sitecustomize.py"),
@@ -28,10 +33,6 @@ const MODULES: [(&str, &str); 3] = [
     (
         "_reproduce_observer.py",
         include_str!("../python/_reproduce_observer.py"),
-    ),
-    (
-        "_reproduce_native.py",
-        include_str!("../python/_reproduce_native.py"),
     ),
 ];
 
@@ -48,6 +49,8 @@ pub struct Isolation<'a> {
     pub copy: &'a Path,
     /// The working directory in the copy.
     pub directory: &'a Path,
+    /// The folder that keeps the contents of the user's files that compiled code may overwrite.
+    pub originals: &'a Path,
     /// The paths that the run may overwrite.
     pub shared: &'a [PathBuf],
     /// The other paths that are not copied.
@@ -63,6 +66,13 @@ pub struct Observer {
     outputs: PathBuf,
     /// The number of bytes of events that have been read.
     offset: u64,
+    began: SystemTime,
+    watch: Option<Watch>,
+    has_missed_accesses: bool,
+    /// The paths about which the hook's events say more than a watch can.
+    explained: BTreeSet<OsString>,
+    /// The guard of `folder`, if that is a temporary one.
+    temporary: Option<TemporaryFolder>,
 }
 
 /// Encodes entries as a NUL-terminated list.
@@ -73,11 +83,16 @@ fn list(entries: impl IntoIterator<Item = impl AsRef<OsStr>>) -> Vec<u8> {
         .collect()
 }
 
-/// Returns the paths in a list that no other program has written since runs did.
-fn untouched(log: &Path) -> BTreeSet<PathBuf> {
+/// Returns the paths in a list, each with its latest stamp.
+fn logged(log: &Path) -> BTreeMap<PathBuf, String> {
     let bytes = fs::read(log).unwrap_or_default();
     let entries = bytes.split(|byte| *byte == 0);
-    let mut last: BTreeMap<_, _> = entries.filter_map(split_stamp).collect();
+    entries.filter_map(split_stamp).collect()
+}
+
+/// Returns the paths in a list that no other program has written since runs did.
+fn untouched(log: &Path) -> BTreeSet<PathBuf> {
+    let mut last = logged(log);
     last.retain(|path, old| old.is_empty() || stamp(path) == *old);
     last.into_keys().collect()
 }
@@ -135,19 +150,22 @@ impl Observer {
 
     /// Installs the hook in a temporary folder, for processes that work in the real path `root` and may write anywhere.
     pub fn in_place(root: &Path) -> io::Result<Self> {
-        let temporary = tempfile::Builder::new().prefix("reproduce-").tempdir()?;
-        let folder = temporary.keep().canonicalize()?;
+        let temporary = TemporaryFolder::new()?;
+        let folder = temporary.path().to_owned();
         let isolation = Isolation {
             outputs: &folder,
             root,
             project: root,
             copy: root,
             directory: root,
+            originals: &folder,
             shared: &["/".into()],
             in_place: &[],
             began: folder.metadata()?.modified()?,
         };
-        Self::install(folder.clone(), "in-place", &isolation)
+        let mut observer = Self::install(folder.clone(), "in-place", &isolation)?;
+        observer.temporary = Some(temporary);
+        Ok(observer)
     }
 
     fn install(folder: PathBuf, mode: &str, isolation: &Isolation<'_>) -> io::Result<Self> {
@@ -156,16 +174,22 @@ impl Observer {
             folder,
             outputs: outputs.to_owned(),
             offset: 0,
+            began: isolation.began,
+            watch: None,
+            has_missed_accesses: false,
+            explained: BTreeSet::new(),
+            temporary: None,
         };
 
         let began = isolation.began.duration_since(UNIX_EPOCH);
         let began = began.unwrap_or_default().as_nanos().to_string();
         // The hook unpacks these in the same order.
-        let settings: [&Path; 9] = [
+        let settings: [&Path; 10] = [
             mode.as_ref(),
             began.as_ref(),
             &outputs.join(WRITTEN),
             &outputs.join(CHANGED),
+            isolation.originals,
             outputs,
             isolation.root,
             isolation.project,
@@ -221,7 +245,35 @@ impl Observer {
         }
     }
 
-    /// Returns the events since the last call.
+    /// Starts to watch the paths that the program mentions.
+    pub fn watch(&mut self, region: Arc<Region>) {
+        self.watch = Watch::start(region);
+    }
+
+    /// Returns what is new in the watched paths, apart from what the events of [`Self::read_new`] have explained.
+    pub fn read_watched(&mut self) -> Accesses {
+        let accesses = self.watch.as_mut().map(Watch::take).unwrap_or_default();
+        self.unexplained(accesses)
+    }
+
+    /// Removes what the hook has explained from the accesses of any watch.
+    pub fn unexplained(&mut self, mut accesses: Accesses) -> Accesses {
+        self.has_missed_accesses |= accesses.has_gaps;
+        for paths in [
+            &mut accesses.read,
+            &mut accesses.edited,
+            &mut accesses.rewritten,
+            &mut accesses.listed,
+        ] {
+            paths.retain(|path| !self.explained.contains(path.as_os_str()));
+        }
+        accesses
+            .listed
+            .retain(|folder| !folder.ends_with(crate::region::BYTECODE));
+        accesses
+    }
+
+    /// Returns the hook's events since the last call.
     pub fn read_new(&mut self) -> Observed {
         let mut bytes = Vec::new();
         // The file is missing until a Python process starts.
@@ -234,19 +286,28 @@ impl Observer {
         let end = bytes.iter().rposition(|byte| *byte == 0);
         bytes.truncate(end.map_or(0, |end| end + 1));
         self.offset += bytes.len() as u64;
-        Observed::parse(&bytes)
+        let observed = Observed::parse(&bytes);
+        self.explained.extend(observed.explained().map(Into::into));
+        observed
     }
 
-    /// Returns whether the hook has failed in a process, or could not start.
+    /// Returns whether the hook has failed in a process or could not start, or the watch has missed something.
     pub fn has_gaps(&self) -> bool {
         let marks = ["failed", "unobserved", "unobserved-announced"];
-        marks.iter().any(|mark| self.folder.join(mark).exists())
+        self.has_missed_accesses || marks.iter().any(|mark| self.folder.join(mark).exists())
     }
 
     /// Reads the events of a run that has ended, and notes the state in which it has left its outside files.
     pub fn finish(mut self) -> Observed {
         let mut observed = self.read_new();
-        observed.settle_writable();
+        observed.add_accesses(self.read_watched());
+        if observed.has("writable") || observed.has("saved") {
+            let made = logged(&self.outputs.join(WRITTEN));
+            observed.settle_writable(|file| {
+                let modified = file.metadata().and_then(|it| it.modified());
+                made.contains_key(file) && !modified.is_ok_and(|time| time <= self.began)
+            });
+        }
 
         log(&self.outputs.join(WRITTEN), observed.of("made"));
         log(&self.outputs.join(CHANGED), observed.of("written"));
@@ -258,7 +319,9 @@ impl Observer {
 
 impl Drop for Observer {
     fn drop(&mut self) {
-        // A leftover only takes space.
-        drop(fs::remove_dir_all(&self.folder));
+        if self.temporary.is_none() {
+            // A leftover only takes space.
+            drop(fs::remove_dir_all(&self.folder));
+        }
     }
 }

@@ -1,115 +1,189 @@
-//! Detects which files in a folder are read and written, with Linux's inotify. It serves programs in any language.
+//! Detects which files of a region are read and written, with Linux's inotify. It serves programs in any language, and
+//! never delays them, but it cannot tell which process has used a file.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::ffi::OsStr;
+use std::os::fd::OwnedFd;
+use std::os::unix::ffi::OsStrExt as _;
 use std::path::{Path, PathBuf};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::thread;
+use std::time::Duration;
 
-use crate::names::names;
+use rustix::fs::inotify::{self, CreateFlags, ReadFlags, Reader, WatchFlags};
 
-/// The maximum number of folders that are watched.
-const MAX_FOLDERS: usize = 1000;
-/// Python's bytecode cache.
-const CACHE: &str = "__pycache__";
+use crate::observed::Accesses;
+use crate::region::{BYTECODE, Region};
 
-/// A watch on the files under a folder, which sees accesses by any process.
+/// The interval at which events are taken from the kernel, whose queue has a limited length.
+const POLL_INTERVAL: Duration = Duration::from_millis(20);
+
+/// The events of a write.
+const WRITES: ReadFlags = ReadFlags::CREATE
+    .union(ReadFlags::MODIFY)
+    .union(ReadFlags::MOVED_TO);
+
+/// A watch on a region.
 #[derive(Debug)]
 pub struct Watch {
-    inotify: std::os::fd::OwnedFd,
+    region: Arc<Region>,
     /// The watched folders, by watch descriptor.
     folders: BTreeMap<i32, PathBuf>,
-    accesses: BTreeSet<Access>,
+    queue: Arc<Mutex<Queue>>,
+    files: BTreeMap<PathBuf, History>,
+    listed: BTreeSet<PathBuf>,
 }
 
-/// An access to a file in the folder with this watch descriptor.
-#[derive(Debug, PartialEq, Eq, PartialOrd, Ord)]
-struct Access {
-    descriptor: i32,
-    name: String,
-    is_write: bool,
+/// What has ever happened to a file.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+struct History {
+    is_read: bool,
+    is_written: bool,
+    /// Whether it was written before any read, or written again later, so that it is the program's own. A single write
+    /// after a read may be the user's edit.
+    is_own: bool,
+}
+
+#[derive(Debug)]
+struct Queue {
+    inotify: OwnedFd,
+    /// The first event and all events of each name in the folder with a watch descriptor. An empty name is the folder's.
+    events: BTreeMap<(i32, Vec<u8>), [ReadFlags; 2]>,
+    has_gaps: bool,
+}
+
+impl Queue {
+    fn poll(&mut self) {
+        let mut buffer = [std::mem::MaybeUninit::uninit(); 16384];
+        let mut reader = Reader::new(&self.inotify, &mut buffer);
+        while let Ok(event) = reader.next() {
+            self.has_gaps |= event.events().contains(ReadFlags::QUEUE_OVERFLOW);
+            let name = event
+                .file_name()
+                .map_or(Vec::new(), |name| name.to_bytes().to_vec());
+            let entry = self.events.entry((event.wd(), name));
+            entry.or_insert([event.events(); 2])[1] |= event.events();
+        }
+    }
+}
+
+fn lock(queue: &Mutex<Queue>) -> MutexGuard<'_, Queue> {
+    queue.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 impl Watch {
-    /// Starts watching; `None` if the system allows no more watches.
-    pub fn start(folder: &Path, is_excluded: impl Fn(&Path) -> bool) -> Option<Self> {
-        use rustix::fs::inotify::{CreateFlags, WatchFlags, add_watch, init};
-
-        let written = WatchFlags::CREATE | WatchFlags::MODIFY | WatchFlags::MOVED_TO;
-        let inotify = init(CreateFlags::NONBLOCK | CreateFlags::CLOEXEC).ok()?;
-
-        let mut folders = BTreeMap::new();
-        let mut pending = vec![folder.to_owned()];
-        while folders.len() < MAX_FOLDERS
-            && let Some(folder) = pending.pop()
-        {
-            let Ok(descriptor) = add_watch(&inotify, &folder, WatchFlags::OPEN | written) else {
-                continue;
-            };
-            let subfolders = names(&folder)
-                .into_iter()
-                .chain([CACHE.to_owned()])
-                .map(|name| folder.join(name))
-                .filter(|path| path.is_dir() && !path.is_symlink() && !is_excluded(path));
-            pending.extend(subfolders);
-            folders.insert(descriptor, folder);
+    /// Starts watching; `None` if the region is empty, or the system allows no more watches.
+    pub fn start(region: Arc<Region>) -> Option<Self> {
+        if region.folders.is_empty() && region.files.is_empty() {
+            return None;
         }
-        Some(Self {
+        let inotify = inotify::init(CreateFlags::NONBLOCK | CreateFlags::CLOEXEC).ok()?;
+        // Only the closing of a file shows whether it was open for writing.
+        let flags =
+            WatchFlags::CLOSE | WatchFlags::CREATE | WatchFlags::MODIFY | WatchFlags::MOVED_TO;
+
+        let mut has_gaps = region.is_partial;
+        let mut folders = BTreeMap::new();
+        let parents: BTreeSet<&Path> = region.files.iter().filter_map(|it| it.parent()).collect();
+        for folder in region.folders.iter().map(PathBuf::as_path).chain(parents) {
+            match inotify::add_watch(&inotify, folder, flags) {
+                Ok(descriptor) => drop(folders.insert(descriptor, folder.to_owned())),
+                Err(error) => has_gaps |= error == rustix::io::Errno::NOSPC,
+            }
+        }
+
+        let queue = Arc::new(Mutex::new(Queue {
             inotify,
+            events: BTreeMap::new(),
+            has_gaps,
+        }));
+        let shared = Arc::downgrade(&queue);
+        let poll = move || {
+            while shared.upgrade().map(|queue| lock(&queue).poll()).is_some() {
+                thread::sleep(POLL_INTERVAL);
+            }
+        };
+        // Without the thread, a full queue is reported as a gap.
+        drop(thread::Builder::new().spawn(poll));
+        Some(Self {
+            region,
             folders,
-            accesses: BTreeSet::new(),
+            queue,
+            files: BTreeMap::new(),
+            listed: BTreeSet::new(),
         })
     }
 
-    /// Takes the events from the kernel, whose queue has a limited length.
-    pub fn poll(&mut self) {
-        use rustix::fs::inotify::{ReadFlags, Reader};
+    /// Returns what is new since the last call.
+    pub fn take(&mut self) -> Accesses {
+        let mut queue = lock(&self.queue);
+        queue.poll();
+        let events = std::mem::take(&mut queue.events);
+        let mut accesses = Accesses {
+            has_gaps: queue.has_gaps,
+            ..Accesses::default()
+        };
+        drop(queue);
 
-        let mut buffer = [std::mem::MaybeUninit::uninit(); 4096];
-        let mut events = Reader::new(&self.inotify, &mut buffer);
-        while let Ok(event) = events.next() {
-            if let Some(name) = event.file_name() {
-                self.accesses.insert(Access {
-                    descriptor: event.wd(),
-                    name: name.to_string_lossy().into_owned(),
-                    is_write: !event.events().contains(ReadFlags::OPEN),
-                });
-            }
-        }
-    }
-
-    /// Returns the canonical paths of the files that were read since the last call, and of those ever written.
-    pub fn take(&mut self) -> [BTreeSet<PathBuf>; 2] {
-        self.poll();
-
-        let mut opened = BTreeSet::new();
-        let mut written = BTreeSet::new();
-        for access in &self.accesses {
-            let Some(folder) = self.folders.get(&access.descriptor) else {
+        for ((descriptor, name), flags) in events {
+            let Some(folder) = self.folders.get(&descriptor).cloned() else {
                 continue;
             };
-            let Some(path) = source(folder, &access.name) else {
-                continue;
-            };
-            if !access.is_write {
-                opened.insert(path);
-            } else if !folder.ends_with(CACHE) {
-                written.insert(path);
+            if !flags[1].contains(ReadFlags::ISDIR) {
+                self.add_file(&folder, OsStr::from_bytes(&name), flags, &mut accesses);
+            } else if name.is_empty()
+                && self.region.folders.contains(&folder)
+                && self.listed.insert(folder.clone())
+            {
+                accesses.listed.insert(folder);
             }
         }
-        self.accesses.retain(|access| access.is_write);
-        [&opened - &written, written]
-    }
-}
 
-/// Maps an accessed file to the source that a user would edit; `None` if there is none.
-fn source(folder: &Path, name: &str) -> Option<PathBuf> {
-    let path = if folder.ends_with(CACHE) {
-        // Python reads `model.cpython-311.pyc` instead of `model.py`.
-        let module = name.split('.').next()?;
-        folder.with_file_name(format!("{module}.py"))
-    } else {
-        folder.join(name)
-    };
-    if name.starts_with('.') || !path.is_file() {
-        return None;
+        let paths = accesses.read.iter().chain(&accesses.listed);
+        accesses.links = paths
+            .flat_map(|it| self.region.links_to(it))
+            .cloned()
+            .collect();
+        accesses
     }
-    path.canonicalize().ok()
+
+    fn add_file(
+        &mut self,
+        folder: &Path,
+        name: &OsStr,
+        [first, all]: [ReadFlags; 2],
+        accesses: &mut Accesses,
+    ) {
+        let mut path = folder.join(name);
+        let is_covered = self.region.folders.contains(folder) && !name.as_bytes().starts_with(b".");
+        if name.is_empty() || !is_covered && !self.region.files.contains(&path) {
+            return;
+        }
+
+        let is_bytecode = folder.ends_with(BYTECODE);
+        if is_bytecode {
+            // Python reads `model.cpython-311.pyc` instead of `model.py`.
+            let module = Path::new(name).file_prefix().unwrap_or(name);
+            path = folder.with_file_name(module).with_extension("py");
+        }
+
+        let history = self.files.entry(path.clone()).or_default();
+        let before = *history;
+        if all.intersects(WRITES) && !is_bytecode {
+            history.is_own |= before.is_written || !before.is_read && first.intersects(WRITES);
+            history.is_written = true;
+            accesses.written.insert(path.clone());
+        }
+        // A database is opened for writing even if it is only read.
+        history.is_read |= all.contains(ReadFlags::CLOSE_NOWRITE)
+            || all.contains(ReadFlags::CLOSE_WRITE) && !history.is_written;
+
+        if *history != before && history.is_read && path.is_file() {
+            match (history.is_own, history.is_written) {
+                (true, _) => accesses.rewritten.insert(path),
+                (false, true) => accesses.edited.insert(path),
+                (false, false) => accesses.read.insert(path),
+            };
+        }
+    }
 }

@@ -226,6 +226,10 @@ pub(super) fn of_cells(
     let cached = with_saved_runs(project, &mut engine, &work)?;
     let external = project.external_runs(work.manifest);
     if let Some(cause) = cached.cause() {
+        let worker = project.papers.program(work.paper.slug);
+        if worker.is_some_and(|it| it.has_only_other_variables(&project.store())) {
+            return Ok(Some(vec![Change::Environment(cause)]));
+        }
         return Ok(
             match external.map(|it| it.has_only_other_variables(project, &work)) {
                 Some(Some(true)) => Some(vec![Change::Environment(cause)]),

@@ -25,9 +25,9 @@ use crate::workspace::layout::COMMITTED;
 use crate::workspace::{Project, typed_paths};
 
 impl Project {
-    /// Returns whether a run has used a worker's cached results without being able to repeat them.
-    pub fn has_unchecked_results(&self) -> bool {
-        self.papers.programs().iter().any(|it| it.is_unchecked())
+    /// Returns how many cached cells of a worker or a script a run has repeated; `None` if it has made no check.
+    pub fn coverage(&self, slug: &str) -> Option<harness_scheduler::Coverage> {
+        self.papers.program(slug)?.coverage()
     }
 
     /// Warns of the stale reports of the named papers, or else of all workers and studies. Checking all Rust papers

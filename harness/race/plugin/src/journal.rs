@@ -105,6 +105,11 @@ pub(crate) fn with_journal<T>(
     if cell.is_some_and(|cell| project.has_source_digests(&cell.paper)) {
         Entry::track_all(|id| ledger(project, id));
     }
+    let execute = || {
+        let result = execute();
+        Entry::settle_all();
+        result
+    };
     let problem = cell.and_then(|cell| Entry::find(cell.axes.get("problem")?.as_text()?));
     let Some((cell, problem)) = cell.zip(problem) else {
         return execute();

@@ -111,7 +111,7 @@ pub(super) fn file(
         FetchError::Refused(format!("dataset `{name}`: cannot fetch {url}: {message}"))
     };
     let io_failed = |error: io::Error| failed(error.to_string());
-    let folder = tempfile::tempdir().map_err(io_failed)?;
+    let folder = kit_process::TemporaryFolder::new().map_err(io_failed)?;
     let [download, log] = ["download", "log"].map(|name| folder.path().join(name));
     let errors = File::create(&log).map_err(io_failed)?;
 

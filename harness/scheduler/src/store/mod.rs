@@ -36,7 +36,7 @@ pub(crate) use record::WorkClass;
 pub use scan::Damage;
 
 use harness_core::{Cell, Run};
-use tempfile::TempDir;
+use kit_process::TemporaryFolder;
 
 use crate::error::StoreError;
 use crate::key::Key;
@@ -57,7 +57,7 @@ pub struct Store {
     pub(crate) origin: String,
     /// The directory of a temporary store. It must be the last field, so that all files are closed
     /// before it is removed.
-    temporary: Option<TempDir>,
+    temporary: Option<TemporaryFolder>,
 }
 
 impl Store {
@@ -66,7 +66,7 @@ impl Store {
     /// # Errors
     /// Fails if the temporary directory cannot be created.
     pub fn temporary() -> Result<Self, StoreError> {
-        let folder = tempfile::tempdir()
+        let folder = TemporaryFolder::new()
             .map_err(|error| StoreError::write(&std::env::temp_dir(), &error))?;
         let store = Self::open(folder.path())?;
         Ok(Self {

@@ -6,16 +6,21 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fs::{self, File};
 use std::io::{self, Read as _};
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 
 use harness_core::diagnostics::listed;
 use kit_tracker::Ledger;
 use serde::Deserialize;
+use walkdir::WalkDir;
 
 use super::{Program, generation};
+use crate::error::StoreError;
 use crate::key::short_digest;
 
 /// The store's folder of ledgers.
 const FOLDER: &str = "unlisted";
+/// The depth in a store down to which ledgers lie. Race entries have theirs in `trials/ID`.
+const LEDGER_DEPTH: usize = 3;
 /// The maximum number of names in a message.
 const MAX_NAMES: usize = 5;
 
@@ -40,6 +45,33 @@ pub fn remove_ledgers(store: &Path, is_chosen: impl Fn(&str) -> bool) {
             drop(fs::remove_file(entry.path()));
         }
     }
+}
+
+/// Adds the ledgers and the programs' saved runs in the store `other` to those in `store`.
+pub(crate) fn merge_inputs(
+    programs: &[Arc<Program>],
+    store: &Path,
+    other: &Path,
+) -> Result<(), StoreError> {
+    for entry in WalkDir::new(other)
+        .max_depth(LEDGER_DEPTH)
+        .into_iter()
+        .flatten()
+    {
+        if entry.path().extension() == Some("ledger".as_ref())
+            && let Ok(name) = entry.path().strip_prefix(other)
+        {
+            let file = store.join(name);
+            Ledger::merge(file.clone(), entry.path().to_owned())
+                .map_err(|error| StoreError::write(&file, &error))?;
+        }
+    }
+    for source in programs.iter().filter_map(|program| program.source()) {
+        source
+            .merge_runs(store, other)
+            .map_err(|error| StoreError::write(store, &error))?;
+    }
+    Ok(())
 }
 
 impl Program {
@@ -73,9 +105,19 @@ impl Program {
         names
     }
 
-    /// Names the files outside `sources` that the cells in the folder `store` read, if they have changed since.
+    /// Names the variables, and the files outside `sources`, that the cells in the folder `store` read, if they have
+    /// changed since.
     pub(crate) fn changed_unlisted(&self, store: &Path) -> Option<String> {
-        self.changed_names(&self.ledger(store)?, store)
+        let ledger = self.ledger(store)?;
+        self.changed_names(&ledger, store)
+            .or_else(|| name_list(ledger.changed_variables()))
+    }
+
+    /// Returns whether variables are the only inputs that have changed since a worker's cached cells ran.
+    pub fn has_only_other_variables(&self, store: &Path) -> bool {
+        self.ledger(store).is_some_and(|ledger| {
+            !ledger.changed_variables().is_empty() && self.changed_names(&ledger, store).is_none()
+        })
     }
 
     fn changed_names(&self, ledger: &Ledger, store: &Path) -> Option<String> {
@@ -88,7 +130,7 @@ impl Program {
         name_list(names)
     }
 
-    /// Like [`Self::changed_unlisted`], but returns a sentence.
+    /// Describes the changed files in a sentence.
     pub(super) fn describe_changes(&self, ledger: &Ledger, store: &Path) -> Option<String> {
         Some(format!(
             "{}: the worker read files that are not listed in `sources` and have since changed: {}",

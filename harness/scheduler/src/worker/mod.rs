@@ -16,7 +16,6 @@ mod tracking;
 use std::fmt;
 use std::panic::{RefUnwindSafe, UnwindSafe};
 use std::path::{Path, PathBuf};
-use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
@@ -28,6 +27,7 @@ use harness_core::{Cell, CellError, Outcome};
 
 use self::process::{Process, RequestError};
 use self::protocol::{Reply, Request};
+use self::recheck::Coverage;
 use self::sources::Sources;
 use self::tracking::Tracker;
 use crate::datasets::Datasets;
@@ -79,8 +79,8 @@ pub struct Program {
     /// Processes that wait for a cell.
     idle: Mutex<Vec<Process>>,
     tracker: Tracker,
-    /// Whether the latest check has left cached results unconfirmed.
-    is_unchecked: AtomicBool,
+    /// What the latest check has repeated; `None` if there was none.
+    coverage: Mutex<Option<Coverage>>,
     /// The script or table that replaces the processes.
     study: Option<Box<dyn Source>>,
 }
@@ -135,7 +135,7 @@ impl Program {
             datasets: Mutex::default(),
             idle: Mutex::default(),
             tracker: Tracker::default(),
-            is_unchecked: AtomicBool::new(false),
+            coverage: Mutex::default(),
             study,
         }
     }
@@ -166,9 +166,9 @@ impl Program {
         self.study.as_deref()
     }
 
-    /// Returns whether a worker's cached results are in use although the latest check could not repeat them.
-    pub fn is_unchecked(&self) -> bool {
-        self.is_unchecked.load(Ordering::Relaxed)
+    /// Returns how many cached cells the latest check has repeated; `None` if there was none.
+    pub fn coverage(&self) -> Option<Coverage> {
+        *lock(&self.coverage)
     }
 
     /// Returns the digests under which this store holds the paper's current results.
@@ -194,7 +194,10 @@ impl Program {
             let candidates = if repeats_sample { jobs } else { &[] };
             let tasks: Vec<_> = candidates
                 .iter()
-                .map(|job| plan.point(job).task(&job.cell))
+                .map(|job| Task {
+                    is_cached: job.is_hit(),
+                    ..plan.point(job).task(&job.cell)
+                })
                 .collect();
             study.recheck(store.directory(), &tasks, jobs.iter().any(Job::is_hit))
         } else if repeats_sample {
@@ -204,9 +207,11 @@ impl Program {
             return Ok(Vec::new());
         };
 
-        // The processes of the check were not observed.
-        self.end_idle_processes();
         self.tracker.reset();
+        *lock(&self.coverage) = Some(Coverage {
+            cached: jobs.iter().filter(|job| job.is_hit()).count(),
+            repeated: result.repeated,
+        });
 
         if let Some(digest) = &result.changed {
             generation::advance(store.directory(), self.slug, digest)?;

@@ -1,10 +1,10 @@
 //! Detects that a worker's results have changed although its cache keys have not.
 //!
-//! A changed file outside `sources` settles that. But no trace is complete, and most changes of packages and variables
-//! alter no result. So a few cheap cached cells are also run again, and their bits are compared.
+//! A known change of a file, a variable or a package settles that. But no trace is complete, so a sample of the cached
+//! cells is also run again, and their bits are compared.
 
 use std::collections::BTreeSet;
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::AtomicBool;
 use std::time::Duration;
 
 use harness_core::{Outcome, Value};
@@ -34,6 +34,27 @@ pub struct Recheck {
     pub unchecked: Option<String>,
     /// The warnings for the user.
     pub warnings: Vec<String>,
+    /// The number of cells that ran again and gave their cached results.
+    pub repeated: usize,
+}
+
+/// How much of a paper's cache a check has confirmed.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Coverage {
+    /// The number of selected cells that were cached.
+    pub cached: usize,
+    /// The number of those that ran again and gave the same results.
+    pub repeated: usize,
+}
+
+impl Recheck {
+    fn outdated(changes: String) -> Self {
+        Self {
+            warnings: vec![format!("{changes}; all cells run again")],
+            changed: Some(changes),
+            ..Self::default()
+        }
+    }
 }
 
 /// Checks a worker's cached cells by their inputs, and then by a sample.
@@ -43,77 +64,73 @@ pub(crate) fn recheck(
     store: &Store,
     datasets: &Datasets,
 ) -> Recheck {
-    program.is_unchecked.store(false, Ordering::Relaxed);
+    let slug = program.slug();
     let Some(mut ledger) = program.ledger(store.directory()) else {
         return Recheck::default();
     };
     if let Some(changes) = program.describe_changes(&ledger, store.directory()) {
-        return Recheck {
-            warnings: vec![format!("{changes}; all cells run again")],
-            changed: Some(changes),
-            unchecked: None,
-        };
+        return Recheck::outdated(changes);
     }
-    if !plan.of_paper(program.slug()).iter().any(Job::is_hit) {
-        return Recheck::default();
-    }
-
-    let (mut result, is_complete) = repeat_sample(program, plan, store, datasets);
-    if result.changed.is_some() {
-        return result;
-    }
-    if is_complete {
-        ledger.accept_environment();
-    } else if let Some(names) = name_list(ledger.changed_environment()) {
-        result.unchecked = Some(format!(
-            "{names} changed, so the cached results may be outdated; they cannot be checked, because the cells are slow, fail or do not repeat bit for bit"
+    if let Some(names) = name_list(ledger.changed_variables()) {
+        return Recheck::outdated(format!(
+            "{slug}: {names} changed since the worker's cached cells ran"
         ));
     }
 
-    // These results come from an earlier version or from another cache.
-    if ledger.is_empty() {
-        ledger.add_gap();
+    let jobs = plan.of_paper(slug).iter();
+    let hits: Vec<Hit<'_>> = jobs.filter_map(|job| Some((job, job.location?))).collect();
+    if hits.is_empty() {
+        return Recheck::default();
     }
-    // If this fails, the next command finds the same changes.
-    drop(ledger.save());
-
-    if !result.warnings.is_empty() {
-        program.is_unchecked.store(true, Ordering::Relaxed);
-        if ledger.has_gap() {
-            result.warnings.push(format!(
-                "{}: files outside the worker's folder were not all tracked; after changing one, add it to `sources`",
-                program.slug()
+    // No sample can clear the cells outside it. Most upgrades alter no result, so the user decides about slow cells.
+    if let Some(names) = name_list(ledger.changed_environment()) {
+        if all_fit(&hits) {
+            return Recheck::outdated(format!(
+                "{slug}: {names} changed since the worker's cached cells ran"
             ));
         }
+        return Recheck {
+            unchecked: Some(format!(
+                "{names} changed, so the cached results may be outdated; they cannot be checked, because the cells are slow"
+            )),
+            ..Recheck::default()
+        };
+    }
+
+    // These results come from an earlier version, or from a cache that was copied in part.
+    if ledger.is_empty() {
+        ledger.add_gap();
+        // If this fails, the next command finds the same.
+        drop(ledger.save());
+    }
+
+    // The repeated cells write files too. If they cannot be tracked, those count as changed next time.
+    drop(program.begin_tracking(plan, store.directory(), datasets.directory()));
+    let cached = hits.len();
+    let mut result = repeat_sample(program, hits, plan, store, datasets);
+    program.end_idle_processes();
+    program.end_tracking();
+
+    if result.changed.is_none() && result.repeated < cached && ledger.has_gap() {
+        result.warnings.push(format!(
+            "{slug}: the inputs of some cached results were not all tracked; after changing one, add it to `sources`"
+        ));
     }
     result
 }
 
-/// Runs a sample of a paper's cached cells again, until one differs. Also returns whether it has confirmed every
-/// experiment and named axis value.
+/// Runs a sample of a paper's cached cells again, until one differs.
 fn repeat_sample(
     program: &Program,
+    hits: Vec<Hit<'_>>,
     plan: &Plan<'_>,
     store: &Store,
     datasets: &Datasets,
-) -> (Recheck, bool) {
+) -> Recheck {
     let slug = program.slug();
-    let hits = plan
-        .of_paper(slug)
-        .iter()
-        .filter_map(|job| Some((job, job.location?)))
-        .collect();
     let (sample, too_slow) = sample(hits, &store.index());
 
-    let sampled: BTreeSet<_> = sample
-        .iter()
-        .flat_map(|(job, _)| named_values(job))
-        .collect();
-    let cached = plan.of_paper(slug).iter().filter(|job| job.is_hit());
-    let has_all_values = cached
-        .flat_map(named_values)
-        .all(|value| sampled.contains(&value));
-
+    let mut repeated = 0;
     let mut reader = store.reader();
     let mut warnings = Vec::new();
     let mut unchecked = BTreeSet::new();
@@ -131,17 +148,16 @@ fn repeat_sample(
         let expected = cached.records.digest(&cached.outcome);
 
         match changed_digest(program, job, plan, datasets, &expected) {
-            Ok(None) => {}
+            Ok(None) => repeated += 1,
             Ok(Some(digest)) => {
                 let warning = format!(
                     "{cell} no longer gives its cached result, so all cells of {slug} run again; something outside `sources` and `version` has changed, such as an environment variable, a file or a package; `--allow-mixed` accepts the earlier results"
                 );
-                let result = Recheck {
+                return Recheck {
                     changed: Some(digest),
-                    unchecked: None,
                     warnings: vec![warning],
+                    ..Recheck::default()
                 };
-                return (result, false);
             }
             Err(problem) => {
                 unchecked.insert(&cell.experiment);
@@ -157,12 +173,11 @@ fn repeat_sample(
             "cached results of {slug}/{experiment} are used unchecked, because even one cell is slow to repeat; `verify` compares them"
         ));
     }
-    let is_complete = has_all_values && warnings.is_empty();
-    let result = Recheck {
+    Recheck {
         warnings,
+        repeated,
         ..Recheck::default()
-    };
-    (result, is_complete)
+    }
 }
 
 /// Runs a cell again, and returns its digest if that is not the `expected` one. An error says why it cannot be checked.
@@ -230,11 +245,27 @@ const fn duration(hit: &Hit<'_>) -> Duration {
     Duration::from_nanos(location.duration_ns)
 }
 
+/// What a pass over the cells adds to the sample.
+#[derive(Clone, Copy)]
+enum Pass {
+    Experiments,
+    Values,
+    Rest,
+}
+
+/// Returns whether there is time to repeat all of these cells.
+fn all_fit(hits: &[Hit<'_>]) -> bool {
+    let total = hits.iter().map(duration).sum();
+    total <= budget(total)
+}
+
 /// Chooses the cells to run again, and returns them with the experiments that the budget leaves out.
 ///
-/// The cheapest cell of each experiment comes first. Then come those of each named axis value, since a change may
-/// affect one method only, and of each segment, since earlier runs may have had different environments.
+/// The cheapest cell of each experiment comes first. Then come those of each axis value, since a change may affect one
+/// method only, and of each segment, since earlier runs may have had different environments. All others follow if they
+/// fit.
 fn sample<'a>(mut hits: Vec<Hit<'a>>, index: &Index) -> (Vec<Hit<'a>>, BTreeSet<&'a str>) {
+    let takes_all = all_fit(&hits);
     hits.sort_by_cached_key(|hit @ (job, _)| {
         let neutral = job.cell.axes.iter().filter(|(_, value)| is_neutral(value));
         (duration(hit).max(CHEAP), neutral.count(), duration(hit))
@@ -242,25 +273,29 @@ fn sample<'a>(mut hits: Vec<Hit<'a>>, index: &Index) -> (Vec<Hit<'a>>, BTreeSet<
     let mut budget = budget(hits.iter().map(duration).sum());
 
     let mut chosen = Vec::new();
+    let mut is_chosen = vec![false; hits.len()];
     // What the chosen cells cover so far.
     let mut experiments = BTreeSet::new();
     let mut values = BTreeSet::new();
     let mut spans = BTreeSet::new();
-    for is_first_pass in [true, false] {
-        for hit @ &(job, location) in &hits {
+    for pass in [Pass::Experiments, Pass::Values, Pass::Rest] {
+        for (hit @ &(job, location), is_chosen) in hits.iter().zip(&mut is_chosen) {
             let experiment = job.cell.experiment.as_str();
             let span = (experiment, location.segment, index.origin(location));
-            let is_new = if is_first_pass {
-                !experiments.contains(experiment)
-            } else {
-                !spans.contains(&span) || named_values(job).any(|value| !values.contains(&value))
+            let is_new = match pass {
+                Pass::Experiments => !experiments.contains(experiment),
+                Pass::Values => {
+                    !spans.contains(&span) || axis_values(job).any(|value| !values.contains(&value))
+                }
+                Pass::Rest => takes_all && !*is_chosen,
             };
             if is_new && let Some(rest) = budget.checked_sub(duration(hit)) {
+                *is_chosen = true;
                 budget = rest;
                 chosen.push(*hit);
                 experiments.insert(experiment);
                 spans.insert(span);
-                values.extend(named_values(job));
+                values.extend(axis_values(job));
             }
         }
     }
@@ -273,11 +308,9 @@ fn sample<'a>(mut hits: Vec<Hit<'a>>, index: &Index) -> (Vec<Hit<'a>>, BTreeSet<
     (chosen, left_out)
 }
 
-/// Returns the experiment, axis and value for each of a cell's axes whose value is a name.
-fn named_values(job: &Job) -> impl Iterator<Item = (&str, &str, &str)> {
+/// Returns the experiment, axis and value for each of a cell's axes.
+fn axis_values(job: &Job) -> impl Iterator<Item = (&str, &str, &Value)> {
     let experiment = job.cell.experiment.as_str();
-    job.cell
-        .axes
-        .iter()
-        .filter_map(move |(axis, value)| Some((experiment, axis, value.as_text()?)))
+    let axes = job.cell.axes.iter();
+    axes.map(move |(axis, value)| (experiment, axis, value))
 }

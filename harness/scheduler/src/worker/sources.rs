@@ -75,6 +75,11 @@ impl Sources {
             .collect()
     }
 
+    /// Returns the canonical paths of the sources.
+    pub(super) fn paths(&self) -> impl Iterator<Item = &PathBuf> {
+        self.files.keys()
+    }
+
     /// Returns whether a canonical path is one of the sources.
     pub(super) fn contains(&self, file: &Path) -> bool {
         self.files.contains_key(file)

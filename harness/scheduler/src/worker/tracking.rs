@@ -2,17 +2,20 @@
 
 use std::collections::BTreeSet;
 use std::ffi::OsString;
+use std::fs;
 use std::path::{Path, PathBuf};
-use std::sync::Mutex;
+use std::sync::{Arc, Mutex};
 
 use harness_core::Cell;
-use kit_tracker::{Ledger, Observed, Observer, Watch, name_from};
+use kit_tracker::{
+    Accesses, LEVELS, Ledger, Mentions, Observed, Observer, Region, Watch, name_from,
+};
 
 use super::Program;
 use super::inputs::name_list;
 use crate::error::StoreError;
 use crate::parallel::lock;
-use crate::plan::{Job, Plan, Point};
+use crate::plan::{Plan, Point};
 
 /// The extensions of files that a user is likely to open during a long run. A watch cannot tell who reads a file.
 const DOCUMENTS: [&str; 10] = [
@@ -34,7 +37,12 @@ struct Batch {
     root: PathBuf,
     ledger: Ledger,
     observer: Observer,
+    /// The watch on the worker's own folder. The observer has that on the other paths that it mentions.
     watch: Option<Watch>,
+    /// What the worker's text shows, until the first cell has ended.
+    stated: Observed,
+    /// The files in its folder that were written.
+    written: BTreeSet<PathBuf>,
     /// The files and folders that cache keys cover, besides the sources.
     covered: BTreeSet<PathBuf>,
     /// The kinds of cells that have ended.
@@ -59,7 +67,7 @@ impl Tracker {
 }
 
 impl Program {
-    /// Starts to track a worker, if the plan has uncached cells of it.
+    /// Starts to track a worker's cells of a plan.
     pub(crate) fn begin_tracking(
         &self,
         plan: &Plan<'_>,
@@ -67,18 +75,11 @@ impl Program {
         datasets: &Path,
     ) -> Result<(), StoreError> {
         let jobs = plan.of_paper(self.slug);
-        if jobs.iter().all(Job::is_hit) {
-            return Ok(());
-        }
         let (Some(ledger), Ok(root)) = (self.ledger(store), self.folder.canonicalize()) else {
             return Ok(());
         };
 
-        // A folder with a manifest is another paper.
-        let watch = Watch::start(&self.folder, |path| {
-            path == datasets || path.join("paper.toml").is_file() || (self.is_output.0)(path)
-        });
-        let observer = Observer::in_place(&root)
+        let mut observer = Observer::in_place(&root)
             .map_err(|error| StoreError::write(&std::env::temp_dir(), &error))?;
         let mut covered: BTreeSet<PathBuf> =
             [store, datasets, &root.join("paper.toml"), observer.folder()]
@@ -96,17 +97,57 @@ impl Program {
             .filter_map(|name| Path::new(name).canonicalize().ok());
         covered.extend(named.filter(|path| path.is_file() && !path.starts_with(&root)));
 
+        let is_output = self.real_outputs();
+        let is_excluded = |path: &Path| {
+            // A folder with a manifest is another paper.
+            path.ancestors().any(|it| covered.contains(it))
+                || path.join("paper.toml").is_file()
+                || is_output(path)
+        };
+        let own = Region::of_folder(&root, &is_excluded);
+        let (stated, mentioned) = self.survey(&root, &|path| own.covers(path) || is_excluded(path));
+        let watch = Watch::start(Arc::new(own));
+        observer.watch(Arc::new(mentioned));
+
         *lock(&self.tracker.batch) = Some(Batch {
             root,
             ledger,
             observer,
             watch,
+            stated,
+            written: BTreeSet::new(),
             covered,
             kinds: BTreeSet::new(),
             extensions: BTreeSet::new(),
             has_python: false,
         });
         Ok(())
+    }
+
+    /// Reads the worker's command and sources. Returns the variables and missing files that they name, and the region
+    /// that they mention.
+    fn survey(&self, root: &Path, is_excluded: &dyn Fn(&Path) -> bool) -> (Observed, Region) {
+        let mut stated = Observed::default();
+        let mut mentions = Mentions::default();
+        stated.add_shell_script(&self.worker.command.join("\n"));
+        mentions.add_command(&self.worker.command);
+        mentions.add_file(&root.join("paper.toml"));
+        for file in self.sources.iter().flat_map(|(sources, _)| sources.paths()) {
+            mentions.add_file(file);
+            if file.extension() == Some("sh".as_ref()) {
+                stated.add_shell_script(&fs::read_to_string(file).unwrap_or_default());
+            }
+        }
+
+        let bases: Vec<&Path> = root.ancestors().take(LEVELS + 1).collect();
+        let mentioned = mentions.resolve(root, &bases);
+        for path in &mentioned.missing {
+            let folder = path.parent().and_then(|it| it.canonicalize().ok());
+            if let Some((folder, name)) = folder.zip(path.file_name()) {
+                stated.add_look(folder.join(name));
+            }
+        }
+        (stated, Region::of_mentions(&mentioned, root, is_excluded))
     }
 
     /// Records what has been read until the end of a cell.
@@ -122,24 +163,49 @@ impl Program {
         kind.extend(names.flat_map(|name| [" ", name]));
         let is_first = batch.kinds.insert(kind);
 
-        let mut observed = batch.observer.read_new();
+        let observed = self.take_events(batch, is_first);
         if is_first {
-            // This cell has loaded code and data, which are digested before the user can edit them.
-            let [read, _] = batch.watch.as_mut().map(Watch::take).unwrap_or_default();
-            for file in read {
-                batch
-                    .extensions
-                    .extend(file.extension().map(OsString::from));
-                observed.add_read(file);
-            }
             batch.observer.announce_failure(|| ());
-        } else if let Some(watch) = &mut batch.watch {
-            watch.poll();
         }
-
         if is_first || !observed.is_empty() {
             self.record(batch, observed);
         }
+    }
+
+    /// Returns all new events. The first cell of a kind shows which documents the worker reads.
+    fn take_events(&self, batch: &mut Batch, is_first: bool) -> Observed {
+        // The hook reports a use before it happens, so it has explained whatever the watches have seen until now.
+        let own = batch.watch.as_mut().map(Watch::take).unwrap_or_default();
+        let mentioned = batch.observer.read_watched();
+        let mut observed = batch.observer.read_new();
+        observed.merge(std::mem::take(&mut batch.stated));
+        batch.written.extend(own.written.iter().cloned());
+
+        for accesses in [own, mentioned] {
+            let mut accesses: Accesses = batch.observer.unexplained(accesses);
+            if is_first {
+                let extensions = accesses.read.iter().filter_map(|file| file.extension());
+                batch.extensions.extend(extensions.map(OsString::from));
+            }
+            for files in [
+                &mut accesses.read,
+                &mut accesses.edited,
+                &mut accesses.rewritten,
+            ] {
+                files.retain(|file| {
+                    let extension = file.extension().unwrap_or_default();
+                    batch.extensions.contains(extension)
+                        || !DOCUMENTS.iter().any(|it| extension == *it)
+                });
+            }
+            // Each start of a process lists the folders of the sources.
+            accesses.listed.retain(|folder| {
+                let mut sources = self.sources.iter().flat_map(|(sources, _)| sources.paths());
+                *folder != batch.root && !sources.any(|file| file.parent() == Some(folder))
+            });
+            observed.add_accesses(accesses);
+        }
+        observed
     }
 
     fn record(&self, batch: &mut Batch, mut observed: Observed) {
@@ -153,7 +219,7 @@ impl Program {
         batch.ledger.add(&observed, &is_output);
 
         batch.has_python |= observed.has("started");
-        if !batch.has_python || observed.has("blind") || batch.observer.has_gaps() {
+        if !batch.has_python || observed.has("truncated") || batch.observer.has_gaps() {
             batch.ledger.add_gap();
         }
         // If this fails, the cell's result cannot be stored either.
@@ -170,16 +236,11 @@ impl Program {
             return Vec::new();
         }
 
-        let mut observed = batch.observer.read_new();
-        let [read, mut written] = batch.watch.as_mut().map(Watch::take).unwrap_or_default();
-        for file in read {
-            let extension = file.extension().unwrap_or_default();
-            if batch.extensions.contains(extension) || !DOCUMENTS.iter().any(|it| extension == *it)
-            {
-                observed.add_read(file);
-            }
-        }
+        let observed = self.take_events(&mut batch, false);
         self.record(&mut batch, observed);
+        batch.ledger.settle();
+        // If this fails, the next command does it.
+        drop(batch.ledger.save());
         lock(&self.tracker.recent).extend(batch.ledger.recent_files());
 
         let slug = self.slug;
@@ -187,8 +248,9 @@ impl Program {
         let read = read.map(|names| format!(
             "{slug}: files not listed in `sources` were read while the worker ran: {names}; only this cache tracks them, so add those that results depend on"
         ));
-        written.retain(|file| sources.contains(file));
-        let written = written
+        batch.written.retain(|file| sources.contains(file));
+        let written = batch
+            .written
             .iter()
             .map(|file| format!("`{}`", name_from(&batch.root, file).display()));
         let written = name_list(written).map(|names| format!(

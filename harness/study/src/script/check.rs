@@ -1,9 +1,10 @@
-//! Repeats a few cheap runs before the others are reused, because no trace of a script's reads is complete.
+//! Repeats a sample of the saved runs before they are reused, because no trace of a script's reads is complete.
 
 use std::cmp::Reverse;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::Path;
+use std::time::Duration;
 
 use harness_core::{Axes, Value};
 use harness_scheduler::Quiet;
@@ -15,17 +16,11 @@ use crate::reading::Reading;
 use crate::run_folder::{Call, RunFolder, RunRecord, lock};
 use crate::workspace::{Inputs, modified};
 
-/// Returns the message that names the inputs which are not traced.
-pub(super) fn untracked(sees_compiled_code: bool) -> String {
-    let readers = if sees_compiled_code {
-        "those languages"
-    } else {
-        "those languages or compiled libraries"
-    };
-    format!(
-        "Not tracked: the packages of languages other than Python, and files that {readers} open by an absolute path (list them in `shared`)"
-    )
-}
+/// The least time that a repeated run counts for, since its recorded one leaves out the making of its copy.
+const MIN_COST: Duration = Duration::from_millis(100);
+
+/// The message that names the inputs which are not traced.
+pub(super) const UNTRACKED: &str = "Not tracked: the packages of languages other than Python, and files that those languages or compiled libraries open outside the paths that your code names (list them in `shared`)";
 
 /// The result of checking the saved runs, with a message for the user.
 pub(super) enum Checked {
@@ -69,7 +64,9 @@ impl Reused {
 /// The axis values and changed hints that the repeated runs cover.
 #[derive(Default)]
 struct Confirmed<'a> {
-    runs: usize,
+    runs: BTreeSet<&'a Path>,
+    /// Whether there is time to repeat every run.
+    is_exhaustive: bool,
     values: BTreeSet<(&'a str, &'a Value)>,
     doubts: BTreeSet<&'a String>,
     /// The present state of their hints.
@@ -77,13 +74,15 @@ struct Confirmed<'a> {
 }
 
 impl<'a> Confirmed<'a> {
-    /// Returns whether they had all names and changed hints of a cell. If its packages have changed, they must have had
-    /// its other axis values too.
+    /// Returns whether they had all axis values and changed hints of a cell. If its packages have changed, only its own
+    /// run can stand for it.
     fn represent(&self, cell: &'a Reused) -> bool {
-        self.runs > 0
-            && cell.names().all(|name| self.values.contains(&name))
+        if self.is_exhaustive || !cell.package_changes.is_empty() {
+            return self.runs.contains(&*cell.run.0);
+        }
+        !self.runs.is_empty()
+            && self.unchecked(cell).next().is_none()
             && cell.doubts.iter().all(|doubt| self.doubts.contains(doubt))
-            && (cell.package_changes.is_empty() || self.unchecked(cell).next().is_none())
     }
 
     /// Returns the axis values of a cell that none of them had.
@@ -112,8 +111,9 @@ fn list_changes<'a>(names: impl Iterator<Item = &'a String>) -> Option<String> {
 }
 
 impl Script {
-    /// Checks the saved runs that `tasks` would reuse; `None` if there are none, or if they are unreadable.
-    pub(super) fn check(&self, folder: &Path, tasks: &[Task<'_>]) -> Option<Checked> {
+    /// Checks the saved runs that `tasks` would reuse, and counts the cells that were repeated; `None` if there are
+    /// none, or if they are unreadable.
+    pub(super) fn check(&self, folder: &Path, tasks: &[Task<'_>]) -> Option<(Checked, usize)> {
         let reused: Vec<_> = tasks.iter().filter_map(|task| self.reused(task)).collect();
         if reused.is_empty() {
             return None;
@@ -131,9 +131,10 @@ impl Script {
                 let cause = changes
                     .as_deref()
                     .unwrap_or("a package or an untracked file");
-                return Some(Checked::Outdated(format!(
+                let line = format!(
                     "a repeated run no longer gives its cached result, so the runs start again; {cause} changed"
-                )));
+                );
+                return Some((Checked::Outdated(line), 0));
             }
         };
 
@@ -142,12 +143,13 @@ impl Script {
             && let Some(changes) =
                 list_changes(unsettled.iter().flat_map(|cell| &cell.package_changes))
         {
-            return Some(Checked::Unknown(format!(
+            let reason = format!(
                 "{changes} changed, so the cached runs may be outdated; they cannot be checked, because {obstacle}"
-            )));
+            );
+            return Some((Checked::Unknown(reason), 0));
         }
 
-        let checked = match (confirmed.runs, obstacle) {
+        let checked = match (confirmed.runs.len(), obstacle) {
             (1, None) => "one was repeated as a check, and gave the same result".to_owned(),
             (count, None) => format!("{count} were repeated as a check, and gave the same results"),
             (0, Some(obstacle)) => format!("none was checked, because {obstacle}"),
@@ -160,11 +162,13 @@ impl Script {
         );
         if obstacle.is_some() {
             let slug = self.slug;
-            let untracked = untracked(reused.iter().all(|cell| cell.record.sees_compiled_code));
             line =
-                format!("{line}. {untracked}. After changing those, run `reproduce clean {slug}`.");
+                format!("{line}. {UNTRACKED}. After changing those, run `reproduce clean {slug}`.");
         }
-        Some(Checked::Reusable(line))
+        let repeated = reused
+            .iter()
+            .filter(|cell| confirmed.runs.contains(&*cell.run.0));
+        Some((Checked::Reusable(line), repeated.count()))
     }
 
     /// Accepts the changed hints of the cells whose axis values were all checked. Returns the other cells with changed
@@ -177,10 +181,8 @@ impl Script {
     ) -> Vec<&'a Reused> {
         let mut unsettled = Vec::new();
         for cell in reused.iter().filter(|cell| !cell.doubts.is_empty()) {
-            let is_covered =
-                confirmed.represent(cell) && confirmed.unchecked(cell).next().is_none();
             // A run that crashed is never repeated.
-            if is_covered || is_complete && cell.record.crash.is_some() {
+            if confirmed.represent(cell) || is_complete && cell.record.crash.is_some() {
                 self.renew_hints(&cell.run, &confirmed.hints);
             } else {
                 unsettled.push(cell);
@@ -218,8 +220,7 @@ impl Script {
         })
     }
 
-    /// Repeats one run of each named value and of each changed hint, while that is cheap. Numbers and booleans add
-    /// runs only after a change of packages. Otherwise they just decide which runs are chosen.
+    /// Repeats all runs if there is time, and otherwise one of each axis value and changed hint, while that is cheap.
     fn repeat_sample<'a>(
         &self,
         folder: &Path,
@@ -231,6 +232,11 @@ impl Script {
         }
 
         let mut allowed = budget(reused.iter().map(|cell| cell.record.duration).sum());
+        let costs: BTreeMap<_, _> = reused
+            .iter()
+            .map(|cell| (&cell.run.0, cell.record.duration.max(MIN_COST)))
+            .collect();
+        confirmed.is_exhaustive = costs.into_values().sum::<Duration>() <= allowed;
         let names: BTreeSet<_> = reused.iter().flat_map(Reused::names).collect();
         let cheap = allowed / names.len().max(1) as u32;
         let mut finished: Vec<_> = reused
@@ -271,11 +277,11 @@ impl Script {
                 confirmed.values.extend(cell.axes.iter());
                 confirmed.doubts.extend(&cell.doubts);
             }
-            confirmed.runs += 1;
-            allowed = allowed.saturating_sub(chosen.record.duration);
+            confirmed.runs.insert(&chosen.run.0);
+            allowed = allowed.saturating_sub(chosen.record.duration.max(MIN_COST));
         }
 
-        if confirmed.runs == 0 {
+        if confirmed.runs.is_empty() {
             return Err(Doubt::Fails);
         }
         Ok(())

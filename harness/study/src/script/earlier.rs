@@ -8,11 +8,12 @@ use std::io;
 use std::path::{Path, PathBuf};
 
 use harness_scheduler::folder_size;
+use walkdir::WalkDir;
 
 use super::Script;
 use crate::failure::Failure;
 use crate::listed;
-use crate::run_folder::{MOVED, RunFolder, RunRecord, version};
+use crate::run_folder::{MOVED, OUTPUTS, RunFolder, RunRecord, version};
 use crate::workspace::entries;
 
 /// Returns the part of a run's name that stands for its seed and its arguments.
@@ -150,6 +151,39 @@ impl Script {
         (gigabytes >= 1.0).then(|| {
             format!("runs of earlier code take {gigabytes:.1} GB; `reproduce clean --stale` removes them, with their logs and checkpoints")
         })
+    }
+
+    /// Copies this version's finished runs from the store `other`, unless `store` has a run of the same name.
+    pub(crate) fn merge_runs(&self, store: &Path, other: &Path) -> io::Result<()> {
+        let theirs = other
+            .join(OUTPUTS)
+            .join(format!("{}-{}", self.slug, self.digest));
+        for (_, run) in super::recheck::saved_runs(&theirs) {
+            let folder = self.folder(store);
+            let target = folder.join(run.0.file_name().unwrap_or_default());
+            if target.exists() {
+                continue;
+            }
+
+            // The run appears at once, so that a killed merge leaves none without its log.
+            let partial = folder.join(format!(".merging-{}", std::process::id()));
+            for entry in WalkDir::new(&run.0) {
+                let entry = entry?;
+                let copy = partial
+                    .join("run")
+                    .join(entry.path().strip_prefix(&run.0).unwrap_or(entry.path()));
+                if entry.file_type().is_dir() {
+                    fs::create_dir_all(copy)?;
+                } else if entry.file_type().is_file() {
+                    fs::copy(entry.path(), &copy)?;
+                    // The times of files of results show which is the newest.
+                    fs::File::open(copy)?.set_modified(entry.metadata()?.modified()?)?;
+                }
+            }
+            fs::rename(partial.join("run"), target)?;
+            fs::remove_dir(partial)?;
+        }
+        Ok(())
     }
 
     pub(crate) fn remove_outdated(&self, store: &Path) -> io::Result<()> {

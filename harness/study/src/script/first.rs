@@ -8,7 +8,7 @@ use std::time::Duration;
 use harness_core::{Axes, Size, grid, shell};
 use harness_scheduler::source::Task;
 
-use super::check::untracked;
+use super::check::UNTRACKED;
 use super::inputs::named_inputs;
 use super::recheck::saved_runs;
 use super::{Callbacks, Script};
@@ -186,8 +186,7 @@ fn describe_tracking(record: &RunRecord, root: &Path) -> String {
             listed(names.into_iter(), 5, ", ")
         }
     });
-    let untracked = untracked(record.sees_compiled_code);
-    format!("\n  Tracked files: {files}\n  Tracked variables: {variables}\n  {untracked}")
+    format!("\n  Tracked files: {files}\n  Tracked variables: {variables}\n  {UNTRACKED}")
 }
 
 /// Returns a run of every other grid point, starting at the far end and in the middle of the grid.

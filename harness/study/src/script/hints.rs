@@ -1,7 +1,7 @@
 //! The hints of a run: influences that are not among its inputs, because most of their changes alter no result.
 //!
 //! A changed hint makes the check repeat a run. If it is a package or one of its settings, the run is not reused until
-//! that check has passed, or the user has accepted the change.
+//! it has itself been repeated, or the user has accepted the change.
 
 use std::path::Path;
 

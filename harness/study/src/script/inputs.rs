@@ -4,13 +4,11 @@ use std::collections::BTreeSet;
 use std::fs;
 use std::os::unix::fs::MetadataExt as _;
 use std::path::{Path, PathBuf};
-use std::sync::LazyLock;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use harness_scheduler::source::matches_pattern;
 use kit_tracker::fingerprint::link;
-use kit_tracker::{Observed, observer};
-use regex::Regex;
+use kit_tracker::{Observed, expanded_variables, observer};
 
 use super::Script;
 use super::baseline::SHARED;
@@ -22,9 +20,6 @@ use crate::workspace::{
 
 /// The variables that have other values in a run than in this process.
 const REPLACED: [&str; 3] = ["PWD", "OLDPWD", observer::VARIABLE];
-/// A comment line or a variable in a shell script.
-static EXPANSION: LazyLock<Option<Regex>> =
-    LazyLock::new(|| Regex::new(r"(?m)^\s*#.*|\$\{?([A-Za-z]\w*)").ok());
 
 /// The folders whose access times show that a run has listed them.
 pub(super) struct ListedFolders {
@@ -49,14 +44,19 @@ impl Script {
         // What runs have made is output.
         let is_outside =
             |path: &Path| !path.starts_with(run.outputs()) && !observed.made.contains(path);
-        let names = |kind| {
-            observed.of(kind).filter_map(move |path| {
-                name_of(path).or_else(|| is_outside(path).then(|| listing.name_of(path)))
-            })
+        let name = |path: &PathBuf| {
+            name_of(path).or_else(|| is_outside(path).then(|| listing.name_of(path)))
         };
+        let names = |kind| observed.of(kind).filter_map(name);
 
         let mut inputs = Inputs::new();
-        for name in ["looked", "absent", "sought"].into_iter().flat_map(names) {
+        let paths = ["looked", "absent", "sought"].map(|kind| observed.of(kind));
+        // A file that was read is an input anyway.
+        let paths = paths
+            .into_iter()
+            .flatten()
+            .filter(|path| !observed.has_read(path));
+        for name in paths.filter_map(name) {
             inputs.insert(name.clone(), listing.presence(&name).to_owned());
         }
         // An outside file may have appeared since.
@@ -64,7 +64,10 @@ impl Script {
         inputs.extend(absent.map(|path| (listing.name_of(path), ABSENT.to_owned())));
         // A run that makes sure of a folder, or replaces a file, does not care whether it was there.
         let ensured: BTreeSet<PathBuf> = names("ensured").collect();
-        inputs.retain(|name, _| !ensured.iter().any(|folder| folder.starts_with(name)));
+        inputs.retain(|name, _| {
+            let mut later = ensured.range(name.clone()..);
+            !later.next().is_some_and(|folder| folder.starts_with(name))
+        });
 
         // Python lists the folders of its modules, but only to find these.
         let mut searched: BTreeSet<PathBuf> = names("searched").collect();
@@ -125,14 +128,15 @@ impl Script {
             .map(|name| fs::read_to_string(self.listing.root.join(name)).unwrap_or_default())
             .collect();
         let text = [&scripts[..], &call.arguments].concat().join("\n");
-        let expanded = EXPANSION
-            .iter()
-            .flat_map(|regex| regex.captures_iter(&text))
-            .filter_map(|groups| Some(groups.get(1)?.as_str()));
+        let expanded: Vec<&str> = expanded_variables(&text).collect();
 
         let reported = |kind| observed.of(kind).filter_map(|name| name.to_str());
         let is_inherited = |name: &&str| !REPLACED.contains(name);
-        let named = expanded.chain(reported("variable")).filter(is_inherited);
+        let named = expanded
+            .into_iter()
+            .chain(reported("variable"))
+            .filter(is_inherited);
+        let named: Inputs = named.map(variable).collect();
 
         let hinted = reported("hinted-variable").chain(reported("package-variable"));
         let hinted = hinted.filter(is_inherited);
@@ -145,7 +149,7 @@ impl Script {
             }
         }
         hints.retain(|name, _| !read.contains_key(name));
-        (named.map(variable).collect(), hints)
+        (named, hints)
     }
 
     /// Returns the names of the inputs that have changed, for messages.

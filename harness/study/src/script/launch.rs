@@ -16,6 +16,7 @@ use kit_tracker::{Observed, Observer};
 use super::devices::{self, Slot};
 use super::inputs::ListedFolders;
 use super::leftovers::Attempt;
+use super::originals::Loss;
 use super::shared::{SharedFiles, file_time};
 use super::{Callbacks, Script, git};
 use crate::failure::Failure;
@@ -28,7 +29,7 @@ const POLLS_PER_LOOK: u64 = 10;
 pub(super) const COPY: &str = "files";
 pub(super) const CROWDED: &str = "A run failed beside other runs and then succeeded alone, so its second result counts. Fewer `--jobs` avoid such repeats.";
 const UNOBSERVED: &str = "The script's Python cannot be traced, so your files at absolute paths are not protected, and its reads there are not tracked. Tracing needs Python 3.6 or later, and no colon in the path of the study's folder.";
-const TRUNCATED: &str = "Runs read or look for too many files to track them all. After changing such data, run `reproduce clean`.";
+const TRUNCATED: &str = "Runs look for too many files to track them all. After changing such data, run `reproduce clean`.";
 const PARTLY_TRACED: &str = "Some runs are not fully traced, so a change of their files or variables can go unnoticed. After one, run `reproduce clean`.";
 
 /// Returns the complete command of a run.
@@ -127,7 +128,8 @@ impl Script {
         self.check_current()?;
         self.state().started.insert(run.0.clone());
 
-        let mut suspects = Inputs::new();
+        // The inputs, and the files with a kept copy, that have changed in earlier starts.
+        let mut suspects = [Inputs::new(), Inputs::new()];
         // Each new start has one more path, private copy or suspect, so this ends.
         loop {
             if run.0.exists() {
@@ -154,7 +156,7 @@ impl Script {
         run: &RunFolder,
         call: &Call,
         omitted: &BTreeSet<String>,
-        suspects: &mut Inputs,
+        [suspects, lost]: &mut [Inputs; 2],
         slot: &Slot<'_>,
         callbacks: Callbacks<'_>,
     ) -> Result<Option<Attempt>, Failure> {
@@ -179,6 +181,7 @@ impl Script {
                 .filter(|(_, provision)| provision.is_written_file());
             !workspace.missed().is_empty() || written.any(|(name, _)| workspace.has_followed(name))
         };
+        let mut leader = 0;
         let ending = self
             .spawn(
                 run,
@@ -188,7 +191,10 @@ impl Script {
                 slot,
                 callbacks.stop,
             )
-            .and_then(|group| self.wait(group, &must_restart, callbacks.stop));
+            .and_then(|group| {
+                leader = group.leader.id();
+                self.wait(group, &must_restart, callbacks.stop)
+            });
         let duration = begin.elapsed();
         let had_company = slot.has_had_company();
 
@@ -196,11 +202,29 @@ impl Script {
         let read = workspace.read();
         let private = workspace.listed();
         let missed = workspace.missed();
-        let observed = observer.finish();
+        let mut observed = observer.finish();
+        observed.add_success(leader);
+        let loss = self.originals.check(&observed, lost)?;
         // Even an interrupted run must note what it wrote, or that would later look like an edit.
         let outside = shared.after(&observed, suspects);
+        if let Some(Loss::Unclear { file, copy }) = &loss {
+            self.warn_once(
+                &kept_notice(&relative(file, &self.listing.root), copy),
+                callbacks,
+            );
+        }
+        if loss.is_none() {
+            self.note_mentioned_output(run, call);
+        }
         (callbacks.stop)()?;
 
+        if let Some(Loss::Restored(file)) = &loss {
+            let failure = restored(&self.study, &relative(file, &self.listing.root));
+            return Err(self.with_details(failure, run, call));
+        }
+        if let Some(Loss::Edited(file)) = &loss {
+            return Err(edited(&self.listing.name_of(file)));
+        }
         if !missed.is_empty() {
             return self.provide_missed(&missed, run, callbacks).map(|()| None);
         }
@@ -215,6 +239,9 @@ impl Script {
         if let Some(file) = observed.of("refused").next() {
             let failure = refused(&self.study, &relative(file, &self.listing.root));
             return Err(self.with_details(failure, run, call));
+        }
+        if loss.is_some() {
+            return Ok(None);
         }
         let Some((mut inputs, mut notes)) = outside? else {
             callbacks.progress.notice(&restart_notice(suspects));
@@ -249,7 +276,6 @@ impl Script {
                 setup: Some(self.setup.clone()),
                 hints: Some(hints),
                 package_variables: observed.package_variables(),
-                sees_compiled_code: observed.sees_compiled_code(),
                 diverged_under: None,
                 is_revoked: false,
             },
@@ -273,11 +299,14 @@ impl Script {
             project: listing.project(),
             copy: &copy,
             directory: &listing.directory(&copy),
+            originals: self.originals.folder(run.outputs(), began),
             shared: &shared,
             in_place: &listing.in_place.iter().filter_map(real).collect::<Vec<_>>(),
             began,
         };
-        Observer::isolated(run.0.join("observer"), &isolation)
+        let mut observer = Observer::isolated(run.0.join("observer"), &isolation)?;
+        observer.watch(self.prepare_mentioned(run, call, &shared, began)?);
+        Ok(observer)
     }
 
     /// Starts the script in `directory`, with its output going to the run's log.
@@ -394,6 +423,21 @@ pub(super) fn relative(file: &Path, root: &Path) -> String {
         }
     }
     String::new()
+}
+
+fn kept_notice(name: &str, copy: &Path) -> String {
+    format!(
+        "`{name}` changed during a run, so that run starts again; the earlier contents are in `{}`",
+        copy.display()
+    )
+}
+
+fn restored(study: &Study, name: &str) -> Failure {
+    Failure::fatal(format!(
+        "the script overwrote or deleted your file `{name}`, which has been restored; let it write under `{{out}}` \
+         instead of an absolute path, or {} to allow it; that key also takes a folder",
+        study.how_to_share(name)
+    ))
 }
 
 fn refused(study: &Study, name: &str) -> Failure {

@@ -28,9 +28,13 @@ impl Script {
         self.state().used.clone_from(&used);
 
         let mut warnings = self.cache_warnings(&folder, &runs);
-        let checked = self.check(&folder, tasks);
+        let (checked, repeated) = self.check(&folder, tasks).unzip();
         let differs = matches!(checked, Some(Checked::Outdated(_)));
         let has_lost_runs = has_cached && runs.is_empty() && !folder.join(MOVED).exists();
+        // Nothing shows the inputs of such a result. With new keys it runs again, and the others are only read again.
+        let lacks_run =
+            |task: &Task<'_>| task.is_cached && self.nearest(&self.run_folder(task)).is_none();
+        let has_lost_some = !runs.is_empty() && tasks.iter().any(lacks_run);
         let mut unchecked = has_lost_runs.then(|| {
             "the records of the cached runs are gone, so it is unknown whether their inputs have changed".to_owned()
         });
@@ -53,10 +57,11 @@ impl Script {
         warnings.extend(self.size_warning(&folder));
 
         // In a read-only store, the change of the cache keys fails too and is reported.
-        let has_changed = fs::remove_file(folder.join(MOVED)).is_ok() || is_stuck;
+        let has_changed = fs::remove_file(folder.join(MOVED)).is_ok() || is_stuck || has_lost_some;
         Recheck {
             changed: has_changed.then(|| self.digest.clone()),
             unchecked,
+            repeated: repeated.unwrap_or_default(),
             warnings: warnings
                 .iter()
                 .map(|text| format!("{}: {text}", self.slug))

@@ -16,8 +16,8 @@ use super::launch::edited;
 use crate::failure::Failure;
 use crate::run_folder::{Call, RunFolder, glob, is_outside};
 use crate::workspace::{
-    Inputs, LEFT, Workspace, entries, fingerprint, is_checkpoint, is_managed, modified, series,
-    stamp, stamp_time,
+    Inputs, LEFT, Workspace, entries, fingerprint, group, group_of, is_checkpoint, is_code,
+    is_managed, modified, series, stamp, stamp_time,
 };
 
 /// The number of entries of a shared folder that are searched for written files.
@@ -26,6 +26,10 @@ const MAX_SEARCHED: usize = 5000;
 const MAX_NOTES: usize = 3;
 /// The number of written files in `shared` whose removal a run's record shows.
 const MAX_LEFT: usize = 1000;
+/// The number of files that a run may read before its record holds groups of them.
+const MAX_SINGLE_FILES: usize = 2000;
+/// The number of files of a group that it must then have read.
+const MIN_GROUP: usize = 10;
 
 impl Script {
     /// Returns whether all runs write their results to the same place, outside their copies.
@@ -221,12 +225,12 @@ impl<'a> SharedFiles<'a> {
         let left = left(listing, outputs);
         changed.retain(|name| !left.contains(name));
 
-        let mut inputs = Inputs::new();
+        let mut unchanged = Vec::new();
         for (file, old) in self.arguments.iter().cloned().chain(observed.reads()) {
             let name = listing.name_of(&file);
             let is_new = stamp_time(&old).is_some_and(|time| self.start < time && time <= end);
             if !is_new && stamp(&file) == old {
-                inputs.insert(name, fingerprint(&file));
+                unchanged.push(file);
             } else if is_new || observed.has_written(&file) {
                 if file.is_file() {
                     written.insert(name);
@@ -235,6 +239,8 @@ impl<'a> SharedFiles<'a> {
                 changed.insert(name);
             }
         }
+
+        let mut inputs = self.fingerprints(&unchanged, observed);
 
         // The study or the command may name a file for the script to write.
         let results: BTreeSet<PathBuf> = results.iter().map(|file| listing.name_of(file)).collect();
@@ -281,6 +287,32 @@ impl<'a> SharedFiles<'a> {
             None if is_unclear => Ok(None),
             None => Ok(Some(inputs)),
         }
+    }
+
+    /// Fingerprints files. Very many are grouped, which keeps the record small, unless runs also write to their group.
+    fn fingerprints(&self, files: &[PathBuf], observed: &Observed) -> Inputs {
+        let listing = &self.script.listing;
+        let mut groups: BTreeMap<PathBuf, Vec<&PathBuf>> = BTreeMap::new();
+        for file in files {
+            groups.entry(group_of(file)).or_default().push(file);
+        }
+        let written = observed.made.iter().chain(observed.of("written"));
+        let written: BTreeSet<PathBuf> = written.map(|file| group_of(file)).collect();
+
+        let mut inputs = Inputs::new();
+        for (pattern, members) in groups {
+            let is_large = files.len() > MAX_SINGLE_FILES && members.len() >= MIN_GROUP;
+            if is_large && !written.contains(&pattern) && !is_code(&pattern) {
+                inputs.insert(listing.name_of(&pattern), group(&pattern));
+            } else {
+                inputs.extend(
+                    members
+                        .into_iter()
+                        .map(|it| (listing.name_of(it), fingerprint(it))),
+                );
+            }
+        }
+        inputs
     }
 
     /// Returns the absolute paths in the command.

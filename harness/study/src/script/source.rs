@@ -52,6 +52,10 @@ impl Source for Script {
         Self::recheck(self, store, tasks, has_cached)
     }
 
+    fn merge_runs(&self, store: &Path, other: &Path) -> std::io::Result<()> {
+        Self::merge_runs(self, store, other)
+    }
+
     fn run(&self, task: &Task<'_>, context: &CellContext<'_>) -> Result<Outcome, RunError> {
         Self::run(self, task, context)
     }

@@ -5,6 +5,7 @@ use std::fs::Metadata;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
+use harness_scheduler::source::short_digest;
 use kit_tracker::fingerprint::{LINK, content, link, stamp, stamp_of};
 use walkdir::{DirEntry, WalkDir};
 
@@ -15,6 +16,9 @@ use super::tree::{Tree, below, is_generated};
 const MAX_HASHED_BYTES: u64 = 16 << 20;
 /// The start of the fingerprint of a [`Tree`].
 pub(super) const TREE: &str = "tree ";
+
+/// The start of the fingerprint of a folder's files with one extension, which an input such as `images/*.png` names.
+const GROUP: &str = "group ";
 
 /// The fingerprints of a path that was only looked for.
 pub(crate) const ABSENT: &str = "absent";
@@ -72,15 +76,44 @@ pub(crate) fn fingerprint(path: &Path) -> String {
     }
 }
 
+/// Returns the pattern of a file's group: the files beside it that have the same extension.
+pub(crate) fn group_of(file: &Path) -> PathBuf {
+    let pattern = file.with_file_name("*");
+    pattern.with_extension(file.extension().unwrap_or_default())
+}
+
+/// Fingerprints the files of a group by their names and stamps.
+pub(crate) fn group(pattern: &Path) -> String {
+    let files = super::entries(pattern.parent().unwrap_or(pattern)).map(|entry| entry.path());
+    let mut stamps: Vec<String> = files
+        .filter(|file| file.extension() == pattern.extension())
+        .filter_map(|file| {
+            let status = file.metadata().ok().filter(Metadata::is_file)?;
+            Some(format!(
+                "{} {}",
+                file.file_name()?.display(),
+                stamp_of(Some(&status))
+            ))
+        })
+        .collect();
+    stamps.sort();
+    format!(
+        "{GROUP}{:016x}",
+        short_digest(stamps.iter().map(String::as_str))
+    )
+}
+
 /// Returns whether a fingerprint says nothing about a file's version.
 pub(crate) fn is_lookup(fingerprint: &str) -> bool {
     [ABSENT, PRESENT, LEFT].contains(&fingerprint)
 }
 
-/// Returns whether a path still has its [`stamp`], its [`content`] or the fingerprint of its tree or link.
+/// Returns whether a path still has its [`stamp`], its [`content`] or the fingerprint of its tree, link or [`group`].
 pub(crate) fn is_current(path: &Path, fingerprint: &str) -> bool {
     if fingerprint.starts_with(TREE) {
         Tree::scan(path).is_some_and(|tree| tree.fingerprint(Path::new("")) == fingerprint)
+    } else if fingerprint.starts_with(GROUP) {
+        group(path) == fingerprint
     } else if fingerprint.starts_with(LINK) {
         link(path) == fingerprint
     } else if fingerprint.contains(' ') {

@@ -28,8 +28,8 @@ fn clean_leaves_a_study_alone_while_it_repeats_a_run() {
         (&cleaned["in_use"], &cleaned["script_runs"]),
         (&1.into(), &0.into())
     );
-    // Only the check has run: once for each method.
-    assert_eq!(calls(&folder), before + 2);
+    // Only the check has run.
+    assert_eq!(calls(&folder), before + 10);
 }
 
 #[test]

@@ -1,8 +1,9 @@
-//! A script's runs depend on the files that its compiled libraries read.
+//! A script's runs depend on the files that its compiled libraries read, and these destroy none of the user's.
 
 use super::isolation::{python, write};
 use super::observing::{ALL_CACHED, beside, run_with};
 use super::{assert_contains, read};
+use crate::own_programs::Folder;
 
 #[test]
 #[ignore = "needs Linux and Python"]
@@ -16,7 +17,7 @@ fn a_file_that_any_library_opens_is_an_input() {
         let folder = python(&format!("path = os.environ['FILE']\n{statement}"));
         write(&folder, "../disk/weights", "1");
         let run = || run_with(&folder, &[("FILE", &beside(&folder, "disk/weights"))]);
-        assert_contains(&run(), &["hold? Yes", "that those languages open"]);
+        assert_contains(&run(), &["hold? Yes", "Not tracked"]);
 
         folder.write("../disk/unread", "");
         assert_contains(&run(), &[ALL_CACHED]);
@@ -58,15 +59,74 @@ fn a_database_that_runs_write_is_no_reason_to_repeat_them() {
     assert_contains(&run(), &[ALL_CACHED]);
 }
 
+/// Installs a package that, like polars, prepares a path in Python and uses it in compiled code. Returns a function
+/// that runs the study.
+fn with_frames(folder: &Folder) -> impl Fn() -> String {
+    let package = "import ctypes, os\nc = ctypes.CDLL(None)\n\
+        def scan(*sources): c.open(os.path.expanduser(sources[0]).encode(), 0)\n\
+        def write_table(file): c.write(c.creat(os.fspath(file).encode(), 0o644), b'new', 3)";
+    write(folder, "../site-packages/frames.py", package);
+    // Only its contents show this path, so nothing is watched.
+    folder.write("where", &beside(folder, "disk"));
+    move || run_with(folder, &[("PYTHONPATH", &beside(folder, "site-packages"))])
+}
+
 #[test]
-#[ignore = "needs Linux and Python"]
-fn a_daemon_can_open_files_after_its_run_has_ended() {
+#[ignore = "needs Python"]
+fn the_files_that_match_a_packages_pattern_are_inputs() {
+    let folder = python("import frames; frames.scan(open('where').read() + '/*/*.csv')");
+    write(&folder, "../disk/2024/a.csv", "1");
+    let run = with_frames(&folder);
+    run();
+    assert_contains(&run(), &[ALL_CACHED]);
+    for (name, reason) in [("2024/a.csv", "2024/a.csv`"), ("2024/b.csv", "2024/`")] {
+        folder.write(&format!("../disk/{name}"), "22");
+        assert_contains(&run(), &["0 cached, 8 to run", reason]);
+    }
+}
+
+#[test]
+#[ignore = "needs Python"]
+fn a_file_that_a_package_saves_is_restored_unless_runs_have_made_it() {
+    let folder = python("import frames; frames.write_table(open('where').read() + '/table')");
+    write(&folder, "../disk/table", "mine");
+    let run = with_frames(&folder);
+    assert_contains(&run(), &["your file `../disk/table`", "restored"]);
+    assert_eq!(read(&folder, "../disk/table"), "mine");
+
+    std::fs::remove_file(beside(&folder, "disk/table")).expect("a file");
+    assert_contains(&run(), &["hold? Yes"]);
+    assert_contains(&run(), &[ALL_CACHED]);
+    folder.write("train.py", &(read(&folder, "train.py") + "\n"));
+    assert_contains(&run(), &["0 cached, 8 to run", "hold? Yes"]);
+}
+
+#[test]
+fn a_named_file_that_any_program_overwrites_is_restored_unless_runs_have_made_it() {
+    let folder = super::scripts::shell("sleep 0.02; echo $$ >$DISK/table; echo loss $loss", &[]);
+    write(&folder, "../disk/table", "mine");
+    let run = || run_with(&folder, &[("DISK", &beside(&folder, "disk"))]);
+    assert_contains(&run(), &["your file `../disk/table`", "restored"]);
+    assert_eq!(read(&folder, "../disk/table"), "mine");
+
+    std::fs::remove_file(beside(&folder, "disk/table")).expect("a file");
+    assert_contains(&run(), &["hold? Yes"]);
+    folder.write("train.sh", &(read(&folder, "train.sh") + "\n"));
+    assert_contains(&run(), &["0 cached, 10 to run", "hold? Yes"]);
+}
+
+#[test]
+#[ignore = "needs Python"]
+fn each_of_very_many_files_is_an_input() {
     let folder = python(
-        "import subprocess\n\
-         subprocess.Popen(['sh', '-c', 'sleep 1; cat /etc/passwd >$FILE'], start_new_session=True)",
+        "disk = open('where').read()\nfor index in range(2100 * (method == 'a')): open(f'{disk}/{index}.txt').close()",
     );
-    folder.write("../copy", "");
-    run_with(&folder, &[("FILE", &beside(&folder, "copy"))]);
-    std::thread::sleep(std::time::Duration::from_secs(3));
-    assert_contains(&read(&folder, "../copy"), &["root"]);
+    for index in 0..2100 {
+        write(&folder, &format!("../disk/{index}.txt"), "");
+    }
+    let run = with_frames(&folder);
+    run();
+    assert_contains(&run(), &[ALL_CACHED]);
+    folder.write("../disk/2099.txt", "1");
+    assert_contains(&run(), &["4 because `../disk/*.txt` changed"]);
 }

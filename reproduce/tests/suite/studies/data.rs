@@ -122,7 +122,7 @@ fn reuse_is_announced_with_what_was_checked() {
     assert_contains(
         &messages,
         &[
-            "reusing 10 of 10 runs; 2 were repeated as a check",
+            "reusing 10 of 10 runs; 10 were repeated as a check",
             "read from the cache",
         ],
     );

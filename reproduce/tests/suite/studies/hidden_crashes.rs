@@ -29,6 +29,7 @@ fn a_wrapper_hides_no_failure() {
             "python3 train.py $1 || true",
             "status 3",
         ),
+        ("sys.exit(4)", "python3 train.py $1 || true", "status 4"),
         (
             "os.kill(os.getpid(), 9)",
             "python3 train.py $1; python3 -c 0",
@@ -52,6 +53,21 @@ fn probes_helpers_and_handled_errors_are_no_failures() {
         "os.fork() or sys.exit(1); os.wait()",
     ] {
         assert_contains(&page(&wrapped(statement, wrapper)), &["hold? Yes"]);
+    }
+}
+
+#[test]
+#[ignore = "needs Python"]
+fn the_failure_of_a_child_is_left_to_a_parent_that_looks_at_it() {
+    for start in [
+        "child = multiprocessing.get_context('spawn').Process(target=sys.exit, args=[1]); child.start(); child.join()",
+        "assert subprocess.run([sys.executable, 'probe.py']).returncode == 1",
+    ] {
+        let folder = python(&format!(
+            "import multiprocessing, subprocess\nif __name__ != '__main__': sys.exit(1)\nif method == 'b': {start}"
+        ));
+        folder.write("probe.py", "import sys; sys.exit(1)");
+        assert_contains(&page(&folder), &["hold? Yes"]);
     }
 }
 

@@ -22,6 +22,42 @@ fn unusual_arguments_are_no_faults() {
     );
 }
 
+/// Without a filter, no `open` waits for another process, so neither a signal nor that process's death can fail it.
+#[test]
+#[ignore = "needs Linux and Python"]
+fn a_script_keeps_its_privileges_and_gets_no_filter() {
+    let folder = python(
+        "def limits(process):\n    \
+         return [line for line in open(f'/proc/{process}/status') if line.startswith(('NoNewPrivs', 'Seccomp'))]\n\
+         assert limits('self') == limits(os.environ['TEST']) != []",
+    );
+    let test = std::process::id().to_string();
+    assert_contains(&run_with(&folder, &[("TEST", &test)]), &["hold? Yes"]);
+}
+
+#[test]
+#[ignore = "needs Python"]
+fn an_error_from_a_signals_handler_reaches_the_script() {
+    // The signal arrives during the first conversion of the path, which is the observer's.
+    let folder = python(
+        "import signal\ndef expire(*_): raise TimeoutError\nsignal.signal(signal.SIGUSR1, expire)\n\
+         class Name:\n    signals = [signal.SIGUSR1]\n    def __fspath__(self):\n        \
+         while self.signals: os.kill(os.getpid(), self.signals.pop())\n        return 'train.py'\n\
+         try: open(Name())\nexcept TimeoutError: pass\nelse: sys.exit('the error was lost')",
+    );
+    assert_contains(&page(&folder), &["hold? Yes"]);
+}
+
+#[test]
+#[ignore = "needs Python"]
+fn a_script_that_closes_all_descriptors_gets_no_events_in_its_files() {
+    let folder = python(
+        "os.closerange(3, 99)\nfiles = [open('mine', 'ab') for _ in range(5)]\n\
+         os.environ.get('LATE'); assert os.path.getsize('mine') == 0",
+    );
+    assert_contains(&run_with(&folder, &[]), &["hold? Yes", "$LATE"]);
+}
+
 #[test]
 #[ignore = "needs Python"]
 fn a_fault_of_the_observer_only_marks_the_run() {

@@ -108,6 +108,18 @@ fn cleaning_a_study_removes_only_its_own_runs() {
 }
 
 #[test]
+fn merged_results_bring_their_runs_and_inputs() {
+    let folder = shell("cat level >/dev/null; echo loss $loss", &[]);
+    folder.write("level", "1");
+    page(&folder);
+    std::fs::rename(folder.path().join("study/runs"), beside(&folder, "cache")).expect("a cache");
+    folder.succeed(&["--root", "study", "merge", &beside(&folder, "cache")]);
+    assert_contains(&run_with(&folder, &[]), &[ALL_CACHED, "hold? Yes"]);
+    folder.write("level", "2");
+    assert_contains(&run_with(&folder, &[]), &["10 because `level` changed"]);
+}
+
+#[test]
 fn results_whose_runs_were_deleted_are_not_trusted() {
     let folder = shell("echo loss $loss", &[]);
     page(&folder);

@@ -41,12 +41,12 @@ fn printed_metrics_give_a_verdict_and_are_read_again_without_a_rerun() {
     assert_eq!(calls(&folder), 11);
     edit(&folder, "\"lower\" }", "\"lower\", other = \"lower\" }");
     assert_contains(&page(&folder), &["| 7.000 |"]);
-    assert_eq!(calls(&folder), 13, "only the check of each method");
+    assert_eq!(calls(&folder), 21, "only the check");
     folder.succeed(&["--root", "study", "verify"]);
     folder.succeed(&["--root", "study", "report", "--check"]);
     folder.succeed(&["--root", "study", "clean"]);
     page(&folder);
-    assert_eq!(calls(&folder), 35);
+    assert_eq!(calls(&folder), 43);
 }
 
 #[test]
@@ -219,8 +219,8 @@ fn chosen_seeds_are_passed_and_listed_with_each_run() {
     assert_contains(&read(&folder, file), &["a,1,1.1,done"]);
     assert_eq!(
         calls(&folder),
-        before + 4,
-        "the new seed, and the check of each method"
+        before + 6,
+        "the new seed, and the check of the others"
     );
     edit(&folder, "[7, 1, 42]", "[7, 7]");
     assert_contains(&folder.run(&RUN).2, &["lists 7 twice"]);

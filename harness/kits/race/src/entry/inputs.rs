@@ -73,10 +73,24 @@ impl Entry {
         }
     }
 
+    /// Records the state in which the runs of all loaded entries have left the files that they read and write.
+    pub fn settle_all() {
+        let loaded = lock(&LOADED).clone();
+        for entry in loaded.iter().filter_map(std::sync::Weak::upgrade) {
+            if let Some(ledger) = &mut lock(&entry.run_inputs).ledger {
+                ledger.settle();
+                // If this fails, the next command does it.
+                drop(ledger.save());
+            }
+        }
+    }
+
     /// Returns whether a file or a variable in a ledger has changed since a run read it.
     pub fn has_changed_inputs(file: &Path) -> bool {
         let ledger = open(file);
-        !ledger.changed_files(&|_| false).is_empty() || !ledger.changed_variables().is_empty()
+        !ledger.changed_files(&|_| false).is_empty()
+            || !ledger.changed_variables().is_empty()
+            || !ledger.changed_package_variables().is_empty()
     }
 
     /// Returns the local modules and data files that its import has read.

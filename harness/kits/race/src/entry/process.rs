@@ -9,7 +9,7 @@ use std::time::Duration;
 
 use harness_cell::CellError;
 use kit_process::{Group, cannot_start, prepared as reproducible_command, without_spawning};
-use kit_tracker::{Observed, Observer};
+use kit_tracker::{Mentions, Observed, Observer, Region};
 
 use super::frame::{Channel, Kind};
 use super::inputs::Import;
@@ -73,6 +73,21 @@ fn socket_pair(write_timeout: Duration) -> io::Result<(UnixStream, OwnedFd)> {
     Ok((ours, theirs.into()))
 }
 
+/// Creates the observer of a Python entry that runs in the real path `here`.
+fn observe(launch: &Launch, here: &Path) -> io::Result<Observer> {
+    let mut observer = Observer::in_place(here)?;
+    if let Some(file) = launch.path().and_then(|it| it.canonicalize().ok()) {
+        let mut mentions = Mentions::default();
+        mentions.add_file(&file);
+        let mentioned = mentions.resolve(here, &[here, file.parent().unwrap_or(here)]);
+        // The harness itself reads its cache and its reports.
+        let is_output =
+            |path: &Path| path.join("segments").is_dir() || path == here.join("reports");
+        observer.watch(Arc::new(Region::of_mentions(&mentioned, here, &is_output)));
+    }
+    Ok(observer)
+}
+
 /// A running entry. Dropping it kills its process group.
 #[derive(Debug)]
 pub(super) struct Process {
@@ -122,6 +137,14 @@ impl Process {
             .unwrap_or_default()
     }
 
+    /// Adds what compiled code has read at the paths that the entry mentions. This never enters an id, because a watch
+    /// also sees other processes.
+    pub(super) fn add_watched(&mut self, observed: &mut Observed) {
+        if let Some(observer) = &mut self.observer {
+            observed.add_accesses(observer.read_watched());
+        }
+    }
+
     fn spawn(launch: &Launch) -> Result<Self, String> {
         match launch.path().map(Path::metadata) {
             Some(Ok(metadata)) if !metadata.is_file() => return Err("not a regular file".into()),
@@ -142,9 +165,7 @@ impl Process {
         let mut command = reproducible_command(&program, here);
         let mut observer = None;
         if launch.is_python() {
-            let hook = here
-                .canonicalize()
-                .and_then(|here| Observer::in_place(&here));
+            let hook = here.canonicalize().and_then(|here| observe(launch, &here));
             let hook = hook.map_err(|error| {
                 format!("cannot make a temporary folder ({error}); set `TMPDIR` to another")
             })?;

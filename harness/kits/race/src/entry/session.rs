@@ -191,6 +191,7 @@ impl Session<'_> {
     /// Records what the run has read so far.
     fn record_inputs(&self, process: &mut Process) {
         let mut observed = process.new_events();
+        process.add_watched(&mut observed);
         for import in self.guest.iter().chain([&process.import]) {
             observed.subtract(&import.observed);
         }

@@ -1,4 +1,6 @@
-//! Says how to decide the claims on running time.
+//! Reads the rounds of `--time`, and says how to decide the claims on running time.
+
+use std::num::NonZeroU32;
 
 use harness_core::claims::{Claim, Verdict};
 use harness_project::{PaperRun, Project, RunRequest, TimingRounds};
@@ -7,6 +9,16 @@ use crate::output;
 
 /// The rounds that are suggested for an inconclusive claim, unless it had more.
 const MORE_ROUNDS: u32 = 45;
+/// The most rounds that a user can ask for. More would hardly narrow an interval.
+const MAX_ROUNDS: u32 = 1000;
+
+/// Parses the value of `--time`.
+pub(crate) fn rounds(text: &str) -> Result<NonZeroU32, String> {
+    let rounds = text.parse().ok().filter(|it| *it <= MAX_ROUNDS);
+    rounds.and_then(NonZeroU32::new).ok_or_else(|| {
+        format!("expected 1 to {MAX_ROUNDS} rounds; `--time` alone chooses their number")
+    })
+}
 
 /// Returns whether a claim reads a running time.
 pub(crate) fn is_timed(paper: &PaperRun, claim: &Claim) -> bool {
@@ -48,10 +60,11 @@ pub(crate) fn advice(project: &Project, request: &RunRequest, paper: &PaperRun) 
             next.replicates = Some(replicates.saturating_mul(3));
             format!("More replicates may decide {ids}:")
         }
+        Some(TimingRounds::Exactly(rounds)) if rounds.get() >= MAX_ROUNDS => return None,
         Some(rounds) => {
             let more = match rounds {
                 TimingRounds::Automatic => MORE_ROUNDS,
-                TimingRounds::Exactly(rounds) => MORE_ROUNDS.max(rounds.get().saturating_mul(3)),
+                TimingRounds::Exactly(rounds) => (3 * rounds.get()).clamp(MORE_ROUNDS, MAX_ROUNDS),
             };
             next.time = more.try_into().ok().map(TimingRounds::Exactly);
             format!("More rounds may decide {ids}:")

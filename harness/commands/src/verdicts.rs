@@ -260,7 +260,9 @@ fn committed(paper: &PaperRun, claim: &Claim, part: &Part) -> Option<String> {
         .iter()
         .find(|other| other.test == part.test && other.group == part.group)?;
     let estimate = output::estimate([same.estimate, same.low, same.high], output::number);
-    (same.estimate.total_cmp(&part.estimate).is_ne()).then(|| format!("Committed: {estimate}."))
+    // An untested claim has no number.
+    let differs = !same.estimate.is_nan() && same.estimate.total_cmp(&part.estimate).is_ne();
+    differs.then(|| format!("Committed: {estimate}."))
 }
 
 /// Formats the criterion of a part.

@@ -42,6 +42,31 @@ pub(crate) fn estimates(
     texts.collect()
 }
 
+/// Like [`estimates`] for seconds, which are shown in milliseconds if all medians are below one second.
+pub(crate) fn times(column: &[Option<&Summary>], medium: Medium<'_>, is_cost: bool) -> Vec<String> {
+    let mut medians = column.iter().flatten().map(|y| y.median);
+    if medians.any(|median| median.is_finite() && median >= 1.0) {
+        return estimates(column, medium, is_cost);
+    }
+    let scaled = column.iter().map(|y| {
+        y.map(|y| Summary {
+            median: 1e3 * y.median,
+            low: 1e3 * y.low,
+            high: 1e3 * y.high,
+            ..*y
+        })
+    });
+    let scaled: Vec<_> = scaled.collect();
+    let scaled: Vec<_> = scaled.iter().map(Option::as_ref).collect();
+    let texts = estimates(&scaled, medium, is_cost).into_iter().zip(column);
+    texts
+        .map(|(text, y)| match y {
+            Some(y) if y.n > 0 && numbers(y).iter().any(|it| it.is_finite()) => text + "\u{a0}ms",
+            _ => text,
+        })
+        .collect()
+}
+
 const fn numbers(y: &Summary) -> [f64; 3] {
     [y.median, y.low, y.high]
 }
@@ -98,6 +123,16 @@ mod tests {
             texts(&[[0.5; 3], [2e-7, 1e-7, 3e-7]], false),
             ["5.00e-1", "2.00e-7 [1.00e-7, 3.00e-7]"]
         );
+    }
+
+    #[test]
+    fn times_below_a_second_are_in_milliseconds() {
+        let texts = |medians: [f64; 2]| {
+            let rows = medians.map(Summary::of_one);
+            times(&rows.each_ref().map(Some), Medium::Screen, true)
+        };
+        assert_eq!(texts([0.004, f64::INFINITY]), ["4\u{a0}ms", "not reached"]);
+        assert_eq!(texts([0.5, 2.0]), ["0.5", "2.0"]);
     }
 
     #[test]

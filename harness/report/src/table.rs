@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use harness_core::manifest::{ExperimentSpec, FigureX, TableSpec};
 use harness_formats::summaries::{TableRow, TableRows};
 
-use crate::column::estimates;
+use crate::column::{estimates, times};
 use crate::names::{Medium, Names};
 use crate::page::text::list;
 use crate::results::Results;
@@ -56,7 +56,12 @@ impl DeclaredTable {
                 row.map(|row| &row.y)
             });
             let column: Vec<_> = column.collect();
-            let texts = estimates(&column, medium, experiment.is_target(metric));
+            let format = if experiment.is_time(metric) {
+                times
+            } else {
+                estimates
+            };
+            let texts = format(&column, medium, experiment.is_target(metric));
             for (row, text) in rows.iter_mut().zip(texts) {
                 row.push(text);
             }

@@ -2,6 +2,8 @@
 //!
 //! No test here depends on the machine's speed. The worker's clocks are replaced by counters that its steps advance.
 
+mod libraries;
+
 use std::fs;
 use std::path::PathBuf;
 
@@ -154,6 +156,10 @@ fn too_few_rounds_leave_a_claim_inconclusive_with_a_remedy() {
     let text = solvers().succeed(&["run", "--time=2"]);
     assert!(text.contains("inconclusive"), "{text}");
     assert!(text.contains("--time=45"), "{text}");
+    for option in ["--time=0", "--time=4294967295"] {
+        let errors = refusal(&solvers(), 2, &["run", option]);
+        assert!(errors.contains("expected 1 to 1000 rounds"), "{errors}");
+    }
 }
 
 #[test]
@@ -187,10 +193,21 @@ fn an_export_has_the_stored_times_even_without_the_tables() {
         files(&folder.path().join(target))
     };
     let first = export("one");
-    assert!(String::from_utf8_lossy(&first["values.csv"]).contains(",seconds,100,0.4999"));
+    assert!(String::from_utf8_lossy(&first["values.csv"]).contains(",seconds,100,0.5000"));
+    assert!(json(&String::from_utf8_lossy(&first["timings.json"]))["processor"].is_string());
 
     let (code, _, errors) = folder.run(&["export", "first", "current"]);
     assert!(code == Some(0) && !errors.contains("outdated"), "{errors}");
+
+    let stored = "scratch/quick/variant-first/halving/timings.json";
+    let intact = fs::read_to_string(folder.path().join(stored)).expect("the times");
+    folder.write(
+        stored,
+        &intact.replace("\"nanoseconds\":[[", "\"nanoseconds\":[[9"),
+    );
+    let errors = refusal(&folder, 2, &["export", "first", "damaged"]);
+    assert!(errors.contains("other times than its report"), "{errors}");
+    folder.write(stored, &intact);
 
     fs::remove_dir_all(folder.path().join("runs/tables")).expect("the tables exist");
     assert_same_files(&first, &export("two"));
@@ -198,14 +215,21 @@ fn an_export_has_the_stored_times_even_without_the_tables() {
     folder.succeed(&["export", "first", "paper", "--format", "latex"]);
     let latex = files(&folder.path().join("paper")).into_values().flatten();
     let latex = String::from_utf8_lossy(&latex.collect::<Vec<_>>()).into_owned();
-    assert!(latex.contains("the CPU time of one thread"), "{latex}");
+    for text in [
+        "the CPU time of one thread",
+        "Running times: Two",
+        "200.0~ms",
+        "target 0.01",
+    ] {
+        assert!(latex.contains(text), "{text}: {latex}");
+    }
+    assert_eq!(latex.matches("200.0~ms").count(), 1, "{latex}");
 
     // Only the times differ from those of an ordinary run.
     folder.succeed(&["run", "--name", "untimed"]);
     let comparison = folder.succeed(&["compare", "untimed", "first"]);
     assert!(!comparison.contains("other results"), "{comparison}");
 
-    let stored = "scratch/quick/variant-first/halving/timings.json";
     folder.write(
         stored,
         r#"{"schema":2,"processor":"","clock":"wall","rounds":0,"cells":{}}"#,
@@ -250,12 +274,18 @@ fn marks_that_would_mislead_are_refused_with_the_remedy() {
             EXPERIMENT.replace("        cell.at(", "        with cell.timed(): cell.at("),
             "records metrics inside",
         ),
+        (
+            EXPERIMENT.replace("spend(set_up)", "cell.once(rest=0)"),
+            "records metrics inside",
+        ),
     ] {
         let folder = solvers();
         folder.write("experiment.py", &code);
         let errors = refusal(&folder, 2, &["run", "--time"]);
         assert!(errors.contains(problem), "{errors}");
-        assert!(errors.contains("`with cell.timed():`"), "{errors}");
+        for mark in ["timed()", "paused()", "timed(restart=True)"] {
+            assert!(errors.contains(&format!("`with cell.{mark}:`")), "{errors}");
+        }
         assert_eq!(json(&folder.succeed(&["run", "--json"]))["cells"]["ran"], 0);
     }
 }

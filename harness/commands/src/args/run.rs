@@ -65,7 +65,7 @@ pub(crate) struct RunArguments {
     ///
     /// After the ordinary run, the cells are replayed one at a time, in interleaved rounds. Only the work inside
     /// `cell.timed` is counted. The result is reported as a variant.
-    #[arg(long, value_name = "ROUNDS", require_equals = true, conflicts_with_all = ["cell", "until_decided"])]
+    #[arg(long, value_name = "ROUNDS", require_equals = true, value_parser = crate::timing::rounds, conflicts_with_all = ["cell", "until_decided"])]
     #[expect(
         clippy::option_option,
         reason = "clap's form of a flag with an optional value"

@@ -57,6 +57,8 @@ pub enum RowKind {
     FlagDoubt,
     /// Says in which unused columns the sides differ, in its reason.
     FlagNote,
+    /// Says which time cannot be attributed, in its reason.
+    Unattributed,
     /// A row under another reading of the logs, with the number of that reading.
     Reading(usize, Box<Self>),
     /// A fact that only another version of the program knows, by its name.
@@ -72,16 +74,23 @@ pub enum CostBound {
     Highest,
     /// A side that always diverges lasts as long as the longest run.
     Outlasted,
+    /// Those that make it lowest, with the running time that cannot be attributed.
+    LowestTimes,
+    /// Those that make it highest, with that time.
+    HighestTimes,
 }
 
 impl CostBound {
-    pub(super) const ALL: [Self; 3] = [Self::Lowest, Self::Highest, Self::Outlasted];
+    pub(super) const OF_TARGETS: [Self; 3] = [Self::Lowest, Self::Highest, Self::Outlasted];
+    pub(super) const UNATTRIBUTED: [Self; 2] = [Self::LowestTimes, Self::HighestTimes];
 
     const fn name(self) -> &'static str {
         match self {
             Self::Lowest => "audit: lowest costs",
             Self::Highest => "audit: highest costs",
             Self::Outlasted => "audit: costs up to the longest run",
+            Self::LowestTimes => "audit: lowest times",
+            Self::HighestTimes => "audit: highest times",
         }
     }
 }
@@ -151,7 +160,7 @@ impl CostKind {
 }
 
 /// The names of the kinds that have no parameter.
-static NAMES: [(RowKind, &str); 18] = [
+static NAMES: [(RowKind, &str); 19] = [
     (RowKind::Claim, ""),
     (RowKind::DoingNothing, DOING_NOTHING),
     (RowKind::Identical, "identical replicates"),
@@ -170,6 +179,7 @@ static NAMES: [(RowKind, &str); 18] = [
     (RowKind::Unclear, "audit: unclear steps"),
     (RowKind::FlagDoubt, "audit: runs that may have failed"),
     (RowKind::FlagNote, "audit: columns that differ"),
+    (RowKind::Unattributed, "audit: unattributed time"),
 ];
 
 impl RowKind {
@@ -229,7 +239,10 @@ impl RowKind {
                 Some(Self::Count(kind, inner.into()))
             });
         }
-        CostBound::ALL.into_iter().find_map(|bound| {
+        let mut bounds = CostBound::OF_TARGETS
+            .into_iter()
+            .chain(CostBound::UNATTRIBUTED);
+        bounds.find_map(|bound| {
             let inner = parse_suffix(name.strip_prefix(bound.name())?)?;
             Some(Self::Bound(bound, inner.into()))
         })

@@ -1,9 +1,12 @@
 //! `seconds`, the cost that no cell records and only a timed run measures.
 
-use super::{ExperimentSpec, Figure, FigureX, Manifest, Statistic, Target, Test};
+use super::{ExperimentSpec, Figure, FigureX, Manifest, Statistic, TableSpec, Target, Test};
 
 /// The name under which targets, figures, tables and claims read the running time.
 pub const SECONDS: &str = "seconds";
+/// The times that a timed run shows but does not count. No manifest can declare a name with a space.
+pub(crate) const UNMARKED: &str = "unmarked seconds";
+pub(crate) const WARM_UP: &str = "warm-up seconds";
 
 /// The meaning of [`SECONDS`] in an experiment.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -22,7 +25,8 @@ impl ExperimentSpec {
     pub fn is_time(&self, metric: &str) -> bool {
         let is_target = |target: &Target| target.is_timed && target.name == metric;
         self.seconds != Seconds::Unavailable
-            && (metric == SECONDS || self.targets.iter().any(is_target))
+            && ([SECONDS, UNMARKED, WARM_UP].contains(&metric)
+                || self.targets.iter().any(is_target))
     }
 
     /// Returns whether a metric has no values, because the run is not timed.
@@ -74,6 +78,31 @@ impl ExperimentSpec {
         }
         self.metrics.scalars.sort();
         self.metrics.curves.sort();
+    }
+
+    /// Declares the times that are not counted, and a table of them with the rows of the last table of running times.
+    pub(crate) fn declare_uncounted_time(&mut self, has_warm_up: bool) {
+        let unmarked = (UNMARKED, "time outside the marks, such as evaluation");
+        let warm_up = (WARM_UP, "the declared warm-up of the first call");
+        let mut metrics = Vec::new();
+        for (name, description) in std::iter::once(unmarked).chain(has_warm_up.then_some(warm_up)) {
+            self.descriptions
+                .insert(name.to_owned(), description.to_owned());
+            metrics.push(name.to_owned());
+        }
+        self.metrics.scalars.extend_from_slice(&metrics);
+        self.metrics.scalars.sort();
+
+        let mut tables = self.tables.iter();
+        let model = tables.rfind(|table| table.metrics.iter().any(|it| it == SECONDS));
+        let table = TableSpec {
+            id: "uncounted-time".to_owned(),
+            title: "Time that is not counted".to_owned(),
+            metrics,
+            ..model.cloned().unwrap_or_default()
+        };
+        self.tables.retain(|other| other.id != table.id);
+        self.tables.push(table);
     }
 
     /// Explains why tuning cannot choose by a metric; `None` unless it is a running time.

@@ -4,6 +4,7 @@
 //! [`SECONDS`], the median over the rounds, which the rest of the harness reads like any recorded cost. An experiment
 //! with one replicate has no other source of variation, so its rounds serve as the replicates of its times.
 
+pub(crate) mod doubt;
 mod selection;
 
 use std::collections::BTreeMap;
@@ -11,8 +12,10 @@ use std::collections::BTreeMap;
 pub use harness_cell::timing::{Section, Stopwatch};
 use serde::{Deserialize, Serialize};
 
+use self::doubt::{Amount, Doubt, FirstCall};
 pub use self::selection::timed_cells;
-use crate::model::{ExperimentSpec, Manifest, SECONDS, Seconds};
+use crate::axes::Axes;
+use crate::model::{ExperimentSpec, Manifest, SECONDS, Seconds, UNMARKED, WARM_UP};
 use crate::run::{Curve, Run, RunTable};
 use crate::size::Size;
 use crate::statistics::{mean, median, standard_deviation};
@@ -37,14 +40,15 @@ pub struct Timings {
     pub processor: String,
     /// The clock.
     pub clock: Clock,
-    /// The number of rounds, without the warm-up.
+    /// The number of rounds, without the first calls.
     pub rounds: u32,
     /// The times of each replayed cell, by its id.
     pub cells: BTreeMap<String, CellTimes>,
 }
 
-/// The times of one cell.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+/// The times of one cell, in nanoseconds.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
 pub struct CellTimes {
     /// The digest of the results that every replay gave, without the times.
     pub digest: String,
@@ -52,6 +56,21 @@ pub struct CellTimes {
     pub steps: Vec<u64>,
     /// For each round, the time of the marked work up to each step.
     pub nanoseconds: Vec<Vec<u64>>,
+    /// The extra time of the call before the rounds, up to each step. Like the following fields, it is absent from older files.
+    #[serde(default)]
+    pub first_call: Vec<u64>,
+    /// The time up to each step in which other threads computed between the marks, or the cell waited there.
+    #[serde(default)]
+    pub background: Vec<u64>,
+    /// The marks' own cost up to each step, which has been subtracted.
+    #[serde(default)]
+    pub overhead: Vec<u64>,
+    /// The time outside the marks and the declared warm-ups.
+    #[serde(default)]
+    pub unmarked: Option<u64>,
+    /// The time of the first call's declared warm-ups.
+    #[serde(default)]
+    pub warm_up: u64,
 }
 
 impl CellTimes {
@@ -62,11 +81,32 @@ impl CellTimes {
         }
     }
 
+    fn median_at(&self, index: usize) -> f64 {
+        let rounds = self.nanoseconds.iter().map(|round| round[index] as f64);
+        median(&rounds.collect::<Vec<_>>())
+    }
+
     fn median(&self) -> Curve {
-        self.curve((0..self.steps.len()).map(|index| {
-            let rounds = self.nanoseconds.iter().map(|round| round[index] as f64);
-            median(&rounds.collect::<Vec<_>>())
-        }))
+        self.curve((0..self.steps.len()).map(|index| self.median_at(index)))
+    }
+
+    /// Returns the curves of the doubts that it has. `first_calls` may have done some of its work.
+    fn doubts(&self, first_calls: &[&FirstCall<'_>]) -> Vec<(String, Curve)> {
+        let extra = self.steps.iter().map(|step| {
+            let calls = first_calls.iter().map(|call| call.up_to(*step));
+            calls.fold(0.0, f64::max)
+        });
+        let measured = |times: &[u64]| self.curve(times.iter().map(|time| *time as f64));
+        let curves = [
+            (Doubt::FirstCall, self.curve(extra)),
+            (Doubt::Background, measured(&self.background)),
+            (Doubt::Overhead, measured(&self.overhead)),
+        ];
+        let curves = curves.into_iter();
+        curves
+            .filter(|(_, curve)| curve.values.iter().any(|time| *time > 0.0))
+            .map(|(doubt, curve)| (doubt.curve().to_owned(), curve))
+            .collect()
     }
 
     fn rounds(&self) -> impl Iterator<Item = Curve> {
@@ -80,7 +120,11 @@ impl Timings {
     pub fn is_complete(&self) -> bool {
         self.cells.values().all(|times| {
             let mut rounds = times.nanoseconds.iter();
+            let optional = [&times.first_call, &times.background, &times.overhead];
             rounds.len() == self.rounds as usize
+                && optional
+                    .iter()
+                    .all(|it| it.is_empty() || it.len() == times.steps.len())
                 && rounds.all(|round| round.len() == times.steps.len())
         })
     }
@@ -99,22 +143,54 @@ impl Timings {
     pub fn apply(&self, manifest: &mut Manifest, size: Size, runs: &mut RunTable) {
         for spec in &mut manifest.experiments {
             let has_one_replicate = *spec.replicates.at(size) == 1;
-            for run in runs.of_experiment_mut(&spec.name) {
-                let curves = &mut run.records.curves;
-                curves.retain(|name, _| name != SECONDS && !name.starts_with(ROUND));
-                let Some(times) = self.cells.get(&run.cell.id().to_string()) else {
-                    continue;
-                };
-                if has_one_replicate {
-                    let names = (1..).map(|round| format!("{ROUND}{round}"));
-                    curves.extend(names.zip(times.rounds()));
-                }
-                set_seconds(spec, run, times.median());
-            }
+            let mut runs: Vec<_> = runs.of_experiment_mut(&spec.name).collect();
+            self.add_times(spec, has_one_replicate, &mut runs);
 
             let sentences = spec.note.take().into_iter();
             let sentences = sentences.chain([self.describe(has_one_replicate)]);
+            let sentences = sentences.chain(describe_largest_doubt(&runs));
             spec.note = Some(sentences.collect::<Vec<_>>().join(" "));
+        }
+    }
+
+    fn add_times(&self, spec: &mut ExperimentSpec, has_one_replicate: bool, runs: &mut [&mut Run]) {
+        let times_of = |run: &Run| self.cells.get(&run.cell.id().to_string());
+        // The first replicates are replayed first, so only their first calls can fill a cache that all replicates share.
+        let leaders = runs.iter().filter(|run| run.cell.replicate == 0);
+        let leaders = leaders.filter_map(|run| Some((run.cell.axes.clone(), times_of(run)?)));
+        let leaders: Vec<_> = leaders.collect();
+        let shared = leaders
+            .iter()
+            .filter_map(|(axes, it)| FirstCall::of(axes, it));
+        let shared: Vec<_> = shared.collect();
+
+        let has_unmarked = leaders.iter().any(|(_, times)| times.unmarked.is_some());
+        let has_warm_up = leaders.iter().any(|(_, times)| times.warm_up > 0);
+        if has_unmarked {
+            spec.declare_uncounted_time(has_warm_up);
+        }
+
+        for run in runs {
+            run.records.curves.retain(|name, _| !is_time(name));
+            let Some(times) = times_of(run) else { continue };
+            let own = FirstCall::of(&run.cell.axes, times);
+            let calls = shared.iter().filter(|call| call.may_serve(&run.cell.axes));
+            let doubts = times.doubts(&calls.chain(&own).collect::<Vec<_>>());
+
+            let records = &mut run.records;
+            records.curves.extend(doubts);
+            if has_one_replicate {
+                let names = (1..).map(|round| format!("{ROUND}{round}"));
+                records.curves.extend(names.zip(times.rounds()));
+            }
+            // Only a process's first call compiles, so every replicate shows that of the first.
+            let leader = leaders.iter().find(|(axes, _)| *axes == run.cell.axes);
+            let warm_up = leader.filter(|_| has_warm_up).map(|(_, it)| it.warm_up);
+            for (name, time) in [(UNMARKED, times.unmarked), (WARM_UP, warm_up)] {
+                let seconds = time.map(|time| (name.to_owned(), time as f64 / 1e9));
+                records.scalars.extend(seconds);
+            }
+            set_seconds(spec, run, times.median());
         }
     }
 
@@ -124,7 +200,7 @@ impl Timings {
         } = self;
         let clock = match self.clock {
             Clock::Thread => "the CPU time of one thread",
-            Clock::Wall => "wall-clock time, because a method uses threads or waits,",
+            Clock::Wall => "wall-clock time, because a method may use threads or wait,",
         };
         let repetition = match (rounds, has_one_replicate) {
             (1, _) => "Each run was timed once".to_owned(),
@@ -133,6 +209,46 @@ impl Timings {
         };
         format!("Seconds are {clock} on {processor}, without evaluation. {repetition}.")
     }
+}
+
+/// Returns whether [`Timings::apply`] writes the curve or the scalar with this name, other than a target's.
+fn is_time(name: &str) -> bool {
+    [SECONDS, UNMARKED, WARM_UP].contains(&name)
+        || name.starts_with(ROUND)
+        || Doubt::ALL.iter().any(|doubt| doubt.curve() == name)
+}
+
+/// Returns the bits of all times in some runs, which show whether two sources of them agree.
+pub fn recorded_times(runs: &RunTable) -> Vec<u64> {
+    let mut times = Vec::new();
+    for Run { records, .. } in runs.runs() {
+        let curves = records.curves.iter().filter(|(name, _)| is_time(name));
+        let scalars = records.scalars.iter().filter(|(name, _)| is_time(name));
+        let values = curves.flat_map(|(_, curve)| &curve.values);
+        times.extend(
+            values
+                .chain(scalars.map(|(_, it)| it))
+                .map(|it| it.to_bits()),
+        );
+    }
+    times
+}
+
+/// Names the largest time that cannot be attributed, if it would visibly change a figure or a table.
+fn describe_largest_doubt(runs: &[&mut Run]) -> Option<String> {
+    let mut settings: BTreeMap<&Axes, Vec<&Run>> = BTreeMap::new();
+    for run in runs {
+        settings.entry(&run.cell.axes).or_default().push(run);
+    }
+    let amounts = settings.iter().flat_map(|(axes, runs)| {
+        let doubts = Doubt::ALL.into_iter();
+        doubts.filter_map(move |doubt| Some((*axes, Amount::of(doubt, runs, None)?)))
+    });
+    let amounts = amounts.filter(|(_, amount)| amount.is_notable());
+    let (axes, amount) = amounts.max_by(|a, b| a.1.relative().total_cmp(&b.1.relative()))?;
+    let others: Vec<&Axes> = settings.keys().copied().collect();
+    let fact = amount.describe(axes, &others);
+    Some(format!("Some times are uncertain: {fact}."))
 }
 
 /// Gives a run its running time, and the costs of the targets that count it.

@@ -9,7 +9,7 @@ use harness_core::timing::Timings;
 use harness_report::{CellRow, write_atomically};
 use serde::{Deserialize, Serialize};
 
-const FILE: &str = "timings.json";
+pub(crate) const FILE: &str = "timings.json";
 const SCHEMA: u32 = 1;
 
 #[derive(Serialize, Deserialize)]
@@ -32,10 +32,15 @@ pub(crate) fn write(folder: &Path, timings: Option<&Timings>) -> Result<()> {
         };
     };
 
+    write_atomically(&path, &file(timings)?.1)?;
+    Ok(())
+}
+
+/// Returns the name and the contents of the file.
+pub(crate) fn file(timings: &Timings) -> Result<(String, Vec<u8>)> {
     let schema = SCHEMA;
     let text = serde_json::to_string(&Stored { schema, timings })? + "\n";
-    write_atomically(&path, text.as_bytes())?;
-    Ok(())
+    Ok((FILE.to_owned(), text.into_bytes()))
 }
 
 /// Reads the times of the report in a folder.

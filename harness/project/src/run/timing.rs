@@ -1,7 +1,7 @@
 //! Times a run: `--time`.
 //!
-//! `variant::time` adds the running time to the experiments' targets, figures and tables. After the ordinary run, this
-//! module replays the cells that those read. `records::timings` keeps the times beside the report, for an export.
+//! This is the one step that measures times. The selection has already declared them in the manifest (`variant::time`).
+//! After the ordinary run, this module replays the cells whose times are read, and adds the times to their runs.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -38,8 +38,10 @@ const BUDGET: Duration = Duration::from_mins(1);
 pub struct TimingPlan {
     /// The number of cells.
     pub cells: usize,
-    /// The number of rounds after the warm-up.
+    /// The number of rounds after each cell's first call.
     pub rounds: u32,
+    /// The number of rounds that it would take without a budget.
+    wanted: u32,
     /// The expected time of one round; `None` if a cell has no estimate.
     round: Option<Duration>,
 }
@@ -86,16 +88,28 @@ impl TimingPlan {
                 TimingRounds::Automatic => affordable.clamp(1, wanted),
                 TimingRounds::Exactly(rounds) => rounds.get(),
             },
+            wanted,
             round,
         }
     }
 
-    /// Returns the rounds that may follow these; `None` if the user or the budget has fixed their number.
-    fn reserve(self, asked: TimingRounds) -> Option<Self> {
-        let affordable = BUDGET.div_duration_f64(self.round?) as u32;
-        let rounds = affordable.min(ROUNDS_IF_NOISY).saturating_sub(self.rounds);
-        let is_open = matches!(asked, TimingRounds::Automatic) && self.rounds == ROUNDS_ALONE;
-        (is_open && rounds > 0).then_some(Self { rounds, ..self })
+    /// Returns the rounds that follow some that took this time, which unlike the estimate excludes a slow first call.
+    fn further(self, done: u32, elapsed: Duration, is_noisy: bool) -> Option<Self> {
+        let round = elapsed / done;
+        let wanted = if is_noisy && done == ROUNDS_ALONE {
+            ROUNDS_IF_NOISY
+        } else if done == self.rounds {
+            self.wanted
+        } else {
+            return None;
+        };
+        let affordable = BUDGET.div_duration_f64(round) as u32;
+        let rounds = affordable.min(wanted).saturating_sub(done);
+        (rounds > 0).then_some(Self {
+            rounds,
+            round: Some(round),
+            ..self
+        })
     }
 
     /// Says what the timing does, and how long it takes.
@@ -104,7 +118,7 @@ impl TimingPlan {
             .round
             .map(|round| round.saturating_mul(self.rounds.saturating_add(1)));
         format!(
-            "timing {}, one at a time: a warm-up and {}, {}",
+            "timing {}, one at a time: a first call and {}, {}",
             count(self.cells, "cell"),
             count(self.rounds as usize, "round"),
             time.map_or("no time estimate yet".to_owned(), |time| {
@@ -159,14 +173,24 @@ pub(super) fn time(
     let processor = cpu();
     let mut replays = replay(timing, timing.describe())?;
     let mut rounds = timing.rounds;
-    // Only the spread decides on more rounds. Looking at the differences too would inflate the rate of false verdicts.
-    let is_noisy = selection.papers.iter().any(|paper| {
-        let timings = replays.timings(paper.paper.slug, rounds, &processor);
-        timings.relative_error() > NOISE
-    });
-    if is_noisy && let Some(more) = timing.reserve(asked) {
-        let note = format!("the times vary, so we continue {}", more.describe());
-        replays.append(replay(more, note)?);
+    while matches!(asked, TimingRounds::Automatic) {
+        // Only the spread decides on more rounds. Looking at the differences too would inflate the rate of false verdicts.
+        let is_noisy = selection.papers.iter().any(|paper| {
+            let timings = replays.timings(paper.paper.slug, rounds, &processor);
+            timings.relative_error() > NOISE
+        });
+        let Some(more) = timing.further(rounds, replays.elapsed(), is_noisy) else {
+            break;
+        };
+        let reason = if rounds < timing.wanted {
+            "the replays are faster than the estimate"
+        } else {
+            "the times vary"
+        };
+        replays.append(replay(
+            more,
+            format!("{reason}, so we continue {}", more.describe()),
+        )?);
         rounds += more.rounds;
     }
     drop(plan);
@@ -216,41 +240,80 @@ fn describe_misuse(
     let mut papers = selection.papers.iter().map(|paper| &paper.manifest);
     let manifest = papers.find(|manifest| *manifest.paper.slug == *cell.paper);
     let is_worker = manifest.is_some_and(|manifest| manifest.worker.is_some());
-    let mark = if is_worker {
-        "`with cell.timed():`"
+    let [mark, pause, restart] = if is_worker {
+        [
+            "`with cell.timed():`",
+            "`with cell.paused():`",
+            "`with cell.timed(restart=True):`",
+        ]
     } else {
-        "`cell.timed(|| …)`"
+        [
+            "`cell.timed(|| …)`",
+            "`cell.paused(|| …)`",
+            "`cell.timed_restart(|| …)`",
+        ]
     };
 
-    match misuse {
-        Misuse::NoMarks => {
-            let mut remedy = format!("put the method's set-up and steps in {mark}");
-            if is_worker {
-                let call = project.call();
-                remedy = format!(
-                    "{remedy}. If your worker.py has no `timed`, replace it by the one that `{call} new starter --python` writes"
-                );
-            }
-            let experiments = selection
-                .papers
-                .iter()
-                .flat_map(|it| &it.manifest.experiments);
-            if experiments.count() > 1 {
-                remedy += ". To time only one experiment, name it, as in PAPER/EXPERIMENT";
-            }
-            format!(
-                "--time: {cell} marks no work, and the time of a whole cell would include its evaluation; {remedy}"
-            )
-        }
+    let mut sentences = vec![match misuse {
+        Misuse::NoMarks => format!(
+            "--time: {cell} marks no work, and the time of a whole cell would include its evaluation; put the method's \
+             set-up and steps in {mark}"
+        ),
         Misuse::RecordsInside => format!(
-            "--time: {cell} records metrics inside {mark}, so their evaluation would be counted; mark the set-up and \
-             each step, and evaluate between the marks"
+            "--time: {cell} records metrics inside {mark}, so their evaluation would be counted; evaluate and record \
+             between the marks"
         ),
         Misuse::UnmarkedSteps => format!(
             "--time: {cell} marks no work between its checkpoints, although its metrics change; put each step in {mark} too"
         ),
-        Misuse::InvalidTimes => format!(
-            "--time: the times of {cell} do not follow its steps; record the metrics of each step before the next step"
-        ),
+        Misuse::InvalidTimes => {
+            return format!(
+                "--time: the times of {cell} do not follow its steps; record the metrics of each step before the next step"
+            );
+        }
+    }];
+    sentences.push(format!(
+        "If a library's solver has a callback, mark the whole call, and evaluate and record there in {pause}"
+    ));
+    sentences.push(format!(
+        "If it can only be restarted with more iterations, put each run in {restart}"
+    ));
+    if is_worker {
+        sentences.push(format!(
+            "If your worker.py lacks these, replace it by the one that `{} new starter --python` writes",
+            project.call()
+        ));
+    }
+    let papers = selection.papers.iter();
+    if misuse == Misuse::NoMarks && papers.flat_map(|it| &it.manifest.experiments).count() > 1 {
+        sentences.push("To time only one experiment, name it, as in PAPER/EXPERIMENT".to_owned());
+    }
+    sentences.join(". ")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_measured_rounds_decide_how_many_follow() {
+        // A slow first call has made one round seem to take the whole budget.
+        let plan = TimingPlan {
+            cells: 2,
+            rounds: 1,
+            wanted: ROUNDS_ALONE,
+            round: Some(BUDGET),
+        };
+        let further = |done, seconds, is_noisy| {
+            let more = plan.further(done, Duration::from_secs(seconds), is_noisy);
+            more.map(|it| it.rounds)
+        };
+        assert_eq!(further(1, 1, false), Some(14));
+        assert_eq!(further(1, 20, false), Some(2));
+        assert_eq!(further(1, 60, false), None);
+        assert_eq!(further(3, 30, true), None);
+        assert_eq!(further(15, 15, false), None);
+        assert_eq!(further(15, 15, true), Some(30));
+        assert_eq!(further(45, 45, true), None);
     }
 }

@@ -168,6 +168,11 @@ pub(crate) fn select_among(
     selected.retain(|paper| !paper.cells.is_empty());
     check_all_found(&selected, request, larger_size)?;
 
+    if request.time.is_some() {
+        for paper in &mut selected {
+            add_time(&mut paper.manifest, request)?;
+        }
+    }
     if request.until_decided {
         root_seed = declare_looks(&mut selected, root_seed);
     }
@@ -363,9 +368,6 @@ fn filter(
     }
     if let Some(claim) = claim {
         claim.restrict(&mut manifest)?;
-    }
-    if request.time.is_some() {
-        add_time(&mut manifest, request)?;
     }
 
     let mut cells = cells(&manifest, request);

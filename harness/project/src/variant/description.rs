@@ -35,6 +35,7 @@ pub(crate) fn mark_as_variant(
         _ if is_paper && !files.is_empty() => {
             format!("“{title}” on {}", Vec::from_iter(files).join(" and "))
         }
+        _ if request.time.is_some() && !request.is_sweep() => format!("Running times: {title}"),
         Some(name) => format!("Variant {name} of “{title}”"),
         None => format!("A variant of “{title}”"),
     };

@@ -1,8 +1,9 @@
 //! Adds the running time to a manifest, so that a timed run shows it without further keys.
 
 use anyhow::Result;
+use harness_core::Value;
 use harness_core::manifest::{
-    ExperimentSpec, Figure, FigureX, Manifest, SECONDS, Seconds, TableSpec,
+    ExperimentSpec, Figure, FigureX, Manifest, ReferenceLine, SECONDS, Seconds, TableSpec, Target,
 };
 
 use super::sweep::times;
@@ -30,6 +31,7 @@ pub(crate) fn add_time(manifest: &mut Manifest, request: &ParsedRequest) -> Resu
         }
         spec.declare_time();
         add_figures(spec, request);
+        add_levels(spec);
         add_table(spec, request);
     }
     Ok(())
@@ -84,6 +86,26 @@ fn in_seconds(model: Figure, is_curve: bool) -> Figure {
     }
     figure.title = format!("{} against {}", figure.y_label, figure.x_label);
     figure
+}
+
+/// Draws the level of each target in seconds into the figures of its curve against seconds, unless they have other lines.
+fn add_levels(spec: &mut ExperimentSpec) {
+    let against_seconds = FigureX::Metric(SECONDS.to_owned());
+    let figures = spec.figures.iter_mut();
+    for figure in figures.filter(|it| it.x == against_seconds && it.lines.is_empty()) {
+        let targets = spec
+            .targets
+            .iter()
+            .filter(|it| it.is_timed && it.metric == figure.y);
+        // Only a positive level fits every scale.
+        let levels = targets.map(Target::level).filter(|level| *level > 0.0);
+        let lines = levels.map(|level| ReferenceLine {
+            coefficient: level,
+            exponent: 0.0,
+            label: format!("target {}", Value::Float(level)),
+        });
+        figure.lines = lines.collect();
+    }
 }
 
 fn add_table(spec: &mut ExperimentSpec, request: &ParsedRequest) {

@@ -129,6 +129,8 @@ impl Plot {
         }
         match published {
             Some(curve) => plot.add_published(curve, figure, &experiment.name),
+            // A line in a figure of times is a target's level, and no prediction.
+            None if experiment.draws_time(figure) => {}
             None => divide_by_prediction(&mut plot),
         }
         plot

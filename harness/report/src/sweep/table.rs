@@ -10,7 +10,7 @@ use harness_formats::summaries::{Summary, TableRow};
 use serde_json::{Value, json};
 
 use super::{LEVEL, SUFFIX, Sweep, TunedAxes, extend_distinct};
-use crate::column::estimates;
+use crate::column::{estimates, times};
 use crate::json::json_number;
 use crate::names::{Medium, Names};
 use crate::results::Report;
@@ -34,6 +34,8 @@ pub struct SweepTable {
     headings: BTreeMap<String, String>,
     /// The display names of the values.
     names: BTreeMap<harness_core::Value, String>,
+    /// The metrics that are running times.
+    times: Vec<String>,
 }
 
 #[derive(Clone, Debug)]
@@ -115,11 +117,17 @@ impl SweepTable {
             tuned,
             headings: BTreeMap::new(),
             names: BTreeMap::new(),
+            times: Vec::new(),
         })
     }
 
     /// Shows the axes and their values under a manifest's display names, as the figures do.
     pub fn use_names(&mut self, manifest: &Manifest) {
+        let spec = manifest.experiment(&self.experiment);
+        self.times.clone_from(&self.metrics);
+        self.times
+            .retain(|metric| spec.is_some_and(|spec| spec.is_time(metric)));
+
         let names = Names::new(manifest, &self.experiment).in_sweep(true);
         for axis in self.axes.iter().flatten() {
             let heading = names.declared_heading(axis);
@@ -235,7 +243,11 @@ impl SweepTable {
             Medium::Paper(_) => medium.metric(metric),
         };
         let values: Vec<_> = self.rows.iter().map(|row| row.values.get(metric)).collect();
-        let texts = estimates(&values, medium, false);
+        let texts = if self.times.iter().any(|time| time == metric) {
+            times(&values, medium, false)
+        } else {
+            estimates(&values, medium, false)
+        };
         std::iter::once(heading).chain(texts).collect()
     }
 

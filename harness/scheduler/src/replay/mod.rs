@@ -1,6 +1,7 @@
 //! Times cells by replaying them, one at a time. Each replay must give the known result, which proves that the timed
 //! run is the reported one. Nothing here writes to the cache.
 
+mod reading;
 mod stopwatch;
 mod times;
 
@@ -15,7 +16,7 @@ use harness_core::setup::{Made, SetupKey, Sharing};
 use harness_core::snapshots::NoSnapshots;
 use harness_core::{Cell, CellError, Outcome, Recorder, RunTable};
 
-pub(crate) use self::stopwatch::Reading;
+pub(crate) use self::reading::Reading;
 use self::stopwatch::ThreadStopwatch;
 pub use self::times::{Misuse, Replays};
 use crate::clock;
@@ -43,7 +44,7 @@ pub enum ReplayError {
 /// The options of a replay.
 #[derive(Clone, Copy)]
 pub struct ReplayOptions<'a> {
-    /// The number of rounds that follow the warm-up.
+    /// The number of rounds that follow each cell's first call.
     pub rounds: u32,
     /// The results that the replays must give, by paper.
     pub expected: &'a BTreeMap<String, RunTable>,
@@ -100,14 +101,16 @@ impl Replayer<'_> {
         }
 
         for round in 0..=self.options.rounds {
+            let begin = clock::now();
             for (job, setups) in &turns {
                 let (run, reading) = self.replay_cell(job, setups)?;
-                let misuse = |misuse| ReplayError::Marks(job.cell.clone(), misuse);
-                let laps = times::laps(&run, reading).map_err(misuse)?;
-                // The warm-up loads code and data.
-                if round > 0 {
-                    replays.add(&job.cell, laps).map_err(misuse)?;
-                }
+                let laps = times::laps(&run, reading);
+                laps.and_then(|laps| replays.add(&job.cell, laps))
+                    .map_err(|misuse| ReplayError::Marks(job.cell.clone(), misuse))?;
+            }
+            // The first call loads code and data.
+            if round > 0 {
+                replays.elapsed += begin.elapsed();
             }
             // Each cell takes each position in turn, so that none always follows the same one.
             turns.rotate_left(1);

@@ -1,12 +1,16 @@
 //! Turns the readings of replays into the times of cells, and refuses marks that would mislead.
 
 use std::collections::BTreeMap;
+use std::time::Duration;
 
 use harness_core::run::{Curve, Run};
 use harness_core::timing::{CellTimes, Clock, Timings};
 use harness_core::{Cell, Outcome};
 
-use super::stopwatch::{Elapsed, Reading};
+use super::reading::{Elapsed, Reading};
+
+/// The nanoseconds by which a first call may exceed every replay, because it loads code and fills the processor's caches.
+const COLD_START: u64 = 1_000_000;
 
 /// A use of marks that gives no valid time.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -25,6 +29,8 @@ pub enum Misuse {
 pub(super) struct Laps {
     /// The marked time up to each step, in increasing order.
     times: Vec<(u64, Elapsed)>,
+    unmarked: Option<Elapsed>,
+    warm_up: Elapsed,
     is_concurrent: bool,
     /// The digest of its results.
     digest: String,
@@ -35,8 +41,13 @@ pub(super) fn laps(run: &Run, reading: Reading) -> Result<Laps, Misuse> {
     if reading.total.wall == 0 {
         return Err(Misuse::NoMarks);
     }
+    if reading.has_recorded_inside {
+        return Err(Misuse::RecordsInside);
+    }
     let with_times = |times| Laps {
         times,
+        unmarked: reading.unmarked,
+        warm_up: reading.warm_up,
         is_concurrent: reading.is_concurrent,
         digest: run.records.digest(&run.outcome),
     };
@@ -44,9 +55,6 @@ pub(super) fn laps(run: &Run, reading: Reading) -> Result<Laps, Misuse> {
     if curves().next().is_none() {
         let step = end_step(&run.outcome).unwrap_or_default();
         return Ok(with_times(vec![(step, reading.total)]));
-    }
-    if reading.has_recorded_inside {
-        return Err(Misuse::RecordsInside);
     }
 
     // A step's first recording counts.
@@ -59,7 +67,9 @@ pub(super) fn laps(run: &Run, reading: Reading) -> Result<Laps, Misuse> {
         let mut pairs = curve.values.windows(2);
         pairs.all(|pair| pair[0].to_bits() == pair[1].to_bits())
     };
-    if by_step.values().next() == by_step.values().last() && !curves().all(is_constant) {
+    let mut walls = by_step.values().map(|time| time.wall);
+    let first = walls.next();
+    if walls.all(|wall| Some(wall) == first) && !curves().all(is_constant) {
         return Err(Misuse::UnmarkedSteps);
     }
     if let Some(step) = end_step(&run.outcome) {
@@ -67,7 +77,8 @@ pub(super) fn laps(run: &Run, reading: Reading) -> Result<Laps, Misuse> {
     }
 
     let times: Vec<(u64, Elapsed)> = by_step.into_iter().collect();
-    if !times.is_sorted_by(|(_, a), (_, b)| a.wall <= b.wall && a.thread <= b.thread) {
+    let is_sorted = times.is_sorted_by(|(_, a), (_, b)| a.wall <= b.wall && a.thread <= b.thread);
+    if !is_sorted && !reading.has_restarted {
         return Err(Misuse::InvalidTimes);
     }
     Ok(with_times(times))
@@ -88,54 +99,67 @@ impl Laps {
     }
 
     fn nanoseconds(&self, clock: Clock) -> Vec<u64> {
-        let times = self.times.iter().map(|(_, time)| match clock {
-            Clock::Thread => time.thread,
-            Clock::Wall => time.wall,
-        });
-        times.collect()
+        self.times.iter().map(|(_, time)| time.by(clock)).collect()
     }
 }
 
-/// The times of every round of some cells.
+impl Elapsed {
+    const fn by(self, clock: Clock) -> u64 {
+        match clock {
+            Clock::Thread => self.thread,
+            Clock::Wall => self.wall,
+        }
+    }
+}
+
+/// The times of some cells.
 #[derive(Default)]
-pub struct Replays(BTreeMap<Cell, Vec<Laps>>);
+pub struct Replays {
+    /// The first call of each cell, followed by its rounds.
+    cells: BTreeMap<Cell, Vec<Laps>>,
+    /// The time that the rounds took, with their evaluation.
+    pub(super) elapsed: Duration,
+}
 
 impl Replays {
     pub(super) fn add(&mut self, cell: &Cell, laps: Laps) -> Result<(), Misuse> {
-        let rounds = self.0.entry(cell.clone()).or_default();
-        if rounds.first().is_some_and(|it| it.steps().ne(laps.steps())) {
+        let calls = self.cells.entry(cell.clone()).or_default();
+        if calls.first().is_some_and(|it| it.steps().ne(laps.steps())) {
             return Err(Misuse::InvalidTimes);
         }
-        rounds.push(laps);
+        calls.push(laps);
         Ok(())
+    }
+
+    /// Returns the time that all rounds took, without the first calls.
+    pub const fn elapsed(&self) -> Duration {
+        self.elapsed
     }
 
     /// Appends further rounds of the same cells.
     pub fn append(&mut self, later: Self) {
-        for (cell, rounds) in later.0 {
-            self.0.entry(cell).or_default().extend(rounds);
+        self.elapsed += later.elapsed;
+        for (cell, calls) in later.cells {
+            let rounds = calls.into_iter().skip(1);
+            self.cells.entry(cell).or_default().extend(rounds);
         }
     }
 
     /// Returns the times of one paper's cells. If one uses threads or waits in most rounds, its CPU time would flatter
     /// it, so all get the wall clock.
     pub fn timings(&self, slug: &str, rounds: u32, processor: &str) -> Timings {
-        let own = || self.0.iter().filter(|(cell, _)| *cell.paper == *slug);
+        let own = || self.cells.iter().filter(|(cell, _)| *cell.paper == *slug);
         let is_concurrent = |rounds: &[Laps]| {
             2 * rounds.iter().filter(|laps| laps.is_concurrent).count() > rounds.len()
         };
-        let clock = if own().any(|(_, rounds)| is_concurrent(rounds)) {
+        let clock = if own().any(|(_, calls)| is_concurrent(&calls[1..])) {
             Clock::Wall
         } else {
             Clock::Thread
         };
 
-        let cells = own().map(|(cell, rounds)| {
-            let times = CellTimes {
-                digest: rounds[0].digest.clone(),
-                steps: rounds[0].steps().collect(),
-                nanoseconds: rounds.iter().map(|laps| laps.nanoseconds(clock)).collect(),
-            };
+        let cells = own().map(|(cell, calls)| {
+            let times = cell_times(&calls[0], &calls[1..], clock);
             (cell.id().to_string(), times)
         });
         Timings {
@@ -144,5 +168,92 @@ impl Replays {
             rounds,
             cells: cells.collect(),
         }
+    }
+}
+
+fn cell_times(first: &Laps, rounds: &[Laps], clock: Clock) -> CellTimes {
+    let median = |read: &dyn Fn(&Laps) -> Option<u64>| median(rounds.iter().filter_map(read));
+    let at_each_step = |read: fn(Elapsed) -> u64| {
+        let indices = 0..first.times.len();
+        let medians = indices.filter_map(|index| median(&|laps| Some(read(laps.times[index].1))));
+        medians.collect()
+    };
+
+    CellTimes {
+        digest: first.digest.clone(),
+        steps: first.steps().collect(),
+        nanoseconds: rounds.iter().map(|laps| laps.nanoseconds(clock)).collect(),
+        first_call: extra_time(first, rounds),
+        background: at_each_step(|time| time.background),
+        overhead: at_each_step(|time| time.overhead),
+        unmarked: median(&|laps| Some(laps.unmarked?.by(clock))),
+        warm_up: first.warm_up.by(clock),
+    }
+}
+
+/// Returns the lower of two middle values, so that one disturbed round of two casts no doubt.
+fn median(values: impl Iterator<Item = u64>) -> Option<u64> {
+    let mut values: Vec<u64> = values.collect();
+    values.sort_unstable();
+    values.get(values.len().checked_sub(1)? / 2).copied()
+}
+
+/// Returns how much longer the first call took up to each step. That never falls, since a restarted solver fills a cache
+/// only in its first run.
+fn extra_time(first: &Laps, rounds: &[Laps]) -> Vec<u64> {
+    // The first call may have filled a cache with threads that the replays do not need.
+    let clock = if first.is_concurrent {
+        Clock::Wall
+    } else {
+        Clock::Thread
+    };
+    let mut largest = 0;
+    let steps = first.nanoseconds(clock).into_iter().enumerate();
+    let extra = steps.map(|(index, time)| {
+        let replays = || rounds.iter().map(|laps| laps.times[index].1.by(clock));
+        if replays().all(|replay| time.saturating_sub(replay) > COLD_START) {
+            largest = largest.max(time - median(replays()).unwrap_or(time));
+        }
+        largest
+    });
+    extra.collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Returns the laps with these milliseconds of computing, and 50 more on the wall clock.
+    fn call(milliseconds: [u64; 3], is_concurrent: bool) -> Laps {
+        let time = |milliseconds: u64| Elapsed {
+            thread: milliseconds * 1_000_000,
+            wall: (milliseconds + 50) * 1_000_000,
+            ..Elapsed::default()
+        };
+        Laps {
+            times: (1..).zip(milliseconds.map(time)).collect(),
+            unmarked: None,
+            warm_up: Elapsed::default(),
+            is_concurrent,
+            digest: String::new(),
+        }
+    }
+
+    #[test]
+    fn a_first_call_has_extra_time_only_beyond_the_spread_of_the_replays() {
+        let rounds = [[10, 20, 30], [11, 22, 33], [15, 30, 45]].map(|it| call(it, false));
+        let extra = |first: &Laps| extra_time(first, &rounds);
+        assert_eq!(extra(&call([16, 31, 46], false)), [0; 3]);
+        assert_eq!(
+            extra(&call([11, 62, 33], false)),
+            [0, 40_000_000, 40_000_000]
+        );
+
+        // Time in which it did not compute is the work of others only if it waited.
+        let mut delayed = call([11, 22, 33], false);
+        delayed.times[2].1.wall += 90_000_000;
+        assert_eq!(extra(&delayed), [0; 3]);
+        delayed.is_concurrent = true;
+        assert_eq!(extra(&delayed), [0, 0, 90_000_000]);
     }
 }

@@ -14,7 +14,7 @@ use crate::value::Value;
 /// The factor by which runs may differ in their number of checkpoints, or in length, and still be logged alike.
 const UNEVEN: f64 = 1.25;
 /// The value of a statistic that is undefined at its lowest end, and at its highest.
-const EXTREMES: [f64; 2] = [f64::NEG_INFINITY, f64::INFINITY];
+pub(super) const EXTREMES: [f64; 2] = [f64::NEG_INFINITY, f64::INFINITY];
 
 /// A run that a part reads.
 pub struct Member<'a> {
@@ -55,31 +55,51 @@ impl Source<'_> {
             let outlasted = costs.lost_side(&group).filter(|_| claim.is_one_line);
             let outlasted = outlasted.map(|(end, cost)| (CostBound::Outlasted, end, Some(cost)));
             for (bound, extreme, lost) in ends.chain(outlasted) {
-                let source = Source {
-                    table: &costs.table(&self.test.statistic, &group, extreme > 0.0, lost),
-                    tuner: None,
-                    skip_reason: self.skip_reason.clone(),
-                    extreme: Some(extreme),
-                    ..*self
-                };
-                // The audit's other facts do not depend on the costs.
-                let mut renamed = |kind: RowKind, axes: &Axes, replicate, value| {
-                    if kind == own || kind == RowKind::Confirmation {
-                        sink(RowKind::Bound(bound, kind.into()), axes, replicate, value);
-                    }
-                };
-                if claim.is_one_line {
-                    let groups = std::slice::from_ref(&*group);
-                    source.record_single_runs(claim, groups, replicates, &mut renamed);
-                } else {
-                    audit.record_replicates(&source, &group, control, replicates, &mut renamed);
-                }
+                let table = costs.table(&self.test.statistic, &group, extreme > 0.0, lost);
+                let source = self.at_end(&table, extreme);
+                source.record_end(claim, &group, control, replicates, bound, sink);
             }
         }
     }
 
+    /// Returns a source that reads the runs of one end, in which an undefined statistic has the value `extreme`.
+    pub(super) fn at_end<'t>(&'t self, table: &'t RunTable, extreme: f64) -> Source<'t> {
+        Source {
+            table,
+            tuner: None,
+            skip_reason: self.skip_reason.clone(),
+            extreme: Some(extreme),
+            ..*self
+        }
+    }
+
+    /// Records the measurements of one group as those of an end.
+    pub(super) fn record_end(
+        &self,
+        claim: &Claim,
+        group: &Group,
+        control: Option<&Control>,
+        replicates: u32,
+        bound: CostBound,
+        sink: Sink<'_>,
+    ) {
+        let own = RowKind::under(control.map(|control| control.name.as_str()));
+        // The audit's other facts do not depend on the costs.
+        let mut renamed = |kind: RowKind, axes: &Axes, replicate, value| {
+            if kind == own || kind == RowKind::Confirmation {
+                sink(RowKind::Bound(bound, kind.into()), axes, replicate, value);
+            }
+        };
+        if claim.is_one_line {
+            self.record_single_runs(claim, std::slice::from_ref(group), replicates, &mut renamed);
+        } else {
+            let audit = self.design.manifest.audit();
+            audit.record_replicates(self, group, control, replicates, &mut renamed);
+        }
+    }
+
     /// Returns the runs of a group, those of the first side first.
-    fn members<'g>(
+    pub(super) fn members<'g>(
         &'g self,
         group: &'g Group,
         control: Option<&Control>,
@@ -97,6 +117,17 @@ impl Source<'_> {
         }
         members
     }
+}
+
+/// Returns the runs of one part with the costs that make its statistic highest, or lowest.
+pub(super) fn with_extreme_costs(
+    target: &Target,
+    statistic: &Statistic,
+    group: &Group,
+    members: &[Member<'_>],
+    is_highest: bool,
+) -> RunTable {
+    Costs::new(target, statistic, members).table(statistic, group, is_highest, None)
 }
 
 /// The costs of the runs of one part.
@@ -385,7 +416,7 @@ fn weighted_mean(curve: &Curve) -> f64 {
 }
 
 /// Returns whether a statistic grows with the cost at a grid point.
-fn raises(statistic: &Statistic, group: &Group, label: &Axes) -> bool {
+pub(super) fn raises(statistic: &Statistic, group: &Group, label: &Axes) -> bool {
     let Statistic::SlopeOverAxis { axis, x_log, .. } = statistic else {
         return group.points.contains(label);
     };

@@ -21,6 +21,7 @@ use crate::publish::full_size::with_full_size;
 use crate::records::committed::{
     committed_folder, committed_origin, committed_results, context, methodology_link, reported_work,
 };
+use crate::records::timings;
 use crate::request::{ParsedRequest, RunRequest};
 use crate::results::export::variant_run::{Definition, StoredRun};
 use crate::selection::Selected;
@@ -210,6 +211,7 @@ fn export_variant(
         root_seed,
         runs: table,
         definition,
+        timings,
     } = stored;
     let Selected {
         paper, manifest, ..
@@ -264,7 +266,11 @@ fn export_variant(
     let mut metadata = metadata(project, request, &results, origin, &context, &text)?;
     metadata.is_variant = true;
     let kind = project.report_kind(manifest);
-    let files = export_as(&results, kind, &table, request.format, &metadata)?;
+    let mut files = export_as(&results, kind, &table, request.format, &metadata)?;
+    // A time means little without its processor.
+    if let Some(timings) = timings.filter(|_| !needs_claims) {
+        files.extend([timings::file(&timings)?]);
+    }
     write(&request.folder, &files, exported_cells(&table))
 }
 

@@ -11,6 +11,7 @@ use anyhow::Result;
 use harness_core::claims::RowKind;
 use harness_core::manifest::{Manifest, restrict};
 use harness_core::seeds::ROOT_SEED;
+use harness_core::timing::{Timings, recorded_times};
 use harness_core::{Paper, RunTable};
 use harness_formats::stored::read_real_axes;
 use harness_report::{CellRow, Provenance, Report, read_runs};
@@ -35,6 +36,8 @@ pub(crate) struct StoredRun {
     pub(crate) root_seed: u64,
     pub(crate) runs: RunTable,
     pub(crate) definition: Definition,
+    /// The processor and the rounds, if the run was timed.
+    pub(crate) timings: Option<Timings>,
 }
 
 /// The manifest that describes a stored run.
@@ -70,7 +73,14 @@ impl StoredRun {
                 // Only the code of that time could tell which axes with integer values are real numbers.
                 let real_axes = read_real_axes(&tables).unwrap_or_default();
                 run.selected.manifest.real_axes.extend(real_axes);
+                let reported = request.time.map(|_| recorded_times(&run.runs));
                 run.restore_times(request, &folder)?;
+                if reported.is_some_and(|times| times != recorded_times(&run.runs)) {
+                    return usage_error(format!(
+                        "{} has other times than its report; repeat the timed run",
+                        folder.join(timings::FILE).display()
+                    ));
+                }
                 run.announce(project, name, &tables);
                 run
             }
@@ -114,6 +124,7 @@ impl StoredRun {
                     root_seed,
                     runs,
                     definition: Definition::Current,
+                    timings: None,
                 });
             }
         }
@@ -158,6 +169,7 @@ impl StoredRun {
             root_seed,
             runs,
             definition,
+            timings: None,
         })
     }
 
@@ -167,6 +179,7 @@ impl StoredRun {
             let timings = timings::read(folder)
                 .or_else(|error| usage_error(format!("{error:#}; repeat the timed run")))?;
             timings.apply(&mut self.selected.manifest, request.size, &mut self.runs);
+            self.timings = Some(timings);
         }
         Ok(())
     }

@@ -76,7 +76,7 @@ impl Experiment<'_> {
             with_formulas(fill_in_caption(results, &figure.caption).trim()),
             explain_lines(results, spec, figure, rows, Medium::Paper(self.names)),
             self.tuned_values(figure).unwrap_or_default(),
-            self.fixed_settings(),
+            self.fixed_settings(&self.selected(figure)),
             self.note_on_time(spec.draws_time(figure)),
         ])
     }
@@ -128,10 +128,28 @@ impl Experiment<'_> {
         Some(text)
     }
 
-    /// Lists the settings that all rows of the sweep share; empty if there is no sweep.
-    fn fixed_settings(&self) -> String {
-        let fixed = self.sweep.as_ref().map(SweepTable::fixed);
-        let fixed = fixed.unwrap_or_default();
+    /// Returns the settings that vary in the experiment, but not in a figure.
+    fn selected(&self, figure: &Figure) -> Axes {
+        let all = grid::points(self.spec, self.results.size);
+        let mut points = all.clone();
+        points.retain(|point| figure.select.takes(point));
+        let Some(first) = points.first() else {
+            return Axes::new();
+        };
+        let varying = distinguishing(first, &points);
+        let narrowed = distinguishing(first, &all);
+        narrowed.only(narrowed.names().filter(|it| varying.get(it).is_none()))
+    }
+
+    /// Lists the settings that all rows of the sweep share, after the `selected` ones; empty if there is no sweep.
+    fn fixed_settings(&self, selected: &Axes) -> String {
+        let Some(shared) = self.sweep.as_ref().map(SweepTable::fixed) else {
+            return String::new();
+        };
+        let selected = selected
+            .iter()
+            .filter(|(axis, _)| shared.get(axis).is_none());
+        let fixed: Vec<_> = selected.chain(shared.iter()).collect();
         if fixed.is_empty() {
             return String::new();
         }
@@ -150,6 +168,13 @@ impl Experiment<'_> {
                 continue;
             };
             let table = match self.sweep.as_ref().filter(|it| covers(it, spec, data)) {
+                // The tables of a timed run would repeat its times, so the first has all columns and stands for the others.
+                Some(sweep) if spec.metrics.iter().any(|it| self.spec.is_time(it)) => {
+                    if std::mem::replace(&mut has_whole_sweep, true) {
+                        continue;
+                    }
+                    self.sweep_table(sweep, &spec.title, &sweep.metrics)
+                }
                 Some(sweep) => {
                     has_whole_sweep |= spec.metrics.len() == sweep.metrics.len();
                     self.sweep_table(sweep, &spec.title, &spec.metrics)
@@ -194,7 +219,7 @@ impl Experiment<'_> {
             with_formulas(&format!("The columns give {described}."))
         };
         let on_time = self.note_on_time(metrics.iter().any(|it| self.spec.is_time(it)));
-        let fixed = self.fixed_settings();
+        let fixed = self.fixed_settings(&Axes::new());
         sentences([title(heading), columns, note, fixed, on_time])
     }
 }

@@ -429,8 +429,8 @@ pub(crate) struct NewArguments {
     /// Start with one experiment on a dataset and a figure, without claims or page text
     #[arg(long, conflicts_with_all = ["race", "python", "command", "results", "arxiv"])]
     pub(crate) draft: bool,
-    /// Start with a benchmark of six solvers for logistic regression, to which you can add your own
-    #[arg(long, conflicts_with_all = ["race", "python", "command", "results", "arxiv", "draft"])]
+    /// Start with a benchmark of solvers, to which you can add your own: logistic regression, or the Lasso with --python
+    #[arg(long, conflicts_with_all = ["race", "command", "results", "arxiv", "draft"])]
     pub(crate) solvers: bool,
     /// Title of the publication
     #[arg(long)]

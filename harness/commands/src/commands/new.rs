@@ -43,7 +43,7 @@ pub(crate) fn new(session: &Session, arguments: &NewArguments) -> Result<Status>
         .unwrap_or_default();
 
     if arguments.python {
-        return python::new(session, slug, arguments.title.as_deref(), &links);
+        return python::new(session, arguments, &links);
     }
     if arguments.command.is_some() || arguments.results.is_some() {
         return session.delegate(PluginCommand::NewStudy(NewStudy {

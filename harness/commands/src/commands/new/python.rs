@@ -8,48 +8,76 @@ use harness_project::{Installation, usage_error};
 use serde_json::json;
 
 use super::files::{ATTRIBUTES, Changes, read};
+use crate::args::NewArguments;
 use crate::exit::Status;
 use crate::session::Session;
 
-/// The manifest that a new paper starts from, below `examples/`, and its title.
-const MANIFEST: &str = "python-starter/paper.toml";
-const TITLE: &str = "\"Averaged SGD on a noisy quadratic\"";
-/// The files that are copied unchanged, each with its folder below `examples/`.
-const FILES: [(&str, &str); 3] = [
-    ("python-starter", "experiment.py"),
-    ("python-paper", "requirements.txt"),
-    ("python-paper", "worker.py"),
-];
+/// The folders below `examples/` from which a paper in Python starts.
+struct Starter {
+    /// The folder of its manifest.
+    folder: &'static str,
+    /// The title as the manifest spells it.
+    title: &'static str,
+    /// The files that are copied unchanged.
+    files: &'static [&'static str],
+    /// The file that the user edits besides the manifest.
+    code: &'static str,
+    /// The arguments of its first run.
+    arguments: &'static str,
+}
 
-/// Writes a small paper into a new folder with this name.
-pub(super) fn new(
-    session: &Session,
-    slug: &str,
-    title: Option<&str>,
-    links: &str,
-) -> Result<Status> {
-    let examples = examples(session)?;
+const PAPER: Starter = Starter {
+    folder: "python-starter",
+    title: "\"Averaged SGD on a noisy quadratic\"",
+    files: &[
+        "python-starter/experiment.py",
+        "python-paper/requirements.txt",
+        "python-paper/worker.py",
+    ],
+    code: "experiment.py",
+    arguments: "run",
+};
+
+const SOLVERS: Starter = Starter {
+    folder: "python-solvers",
+    title: "\"Solvers for the Lasso\"",
+    files: &[
+        "python-solvers/README.md",
+        "python-solvers/experiment.py",
+        "python-solvers/problem.py",
+        "python-solvers/requirements.txt",
+        "python-solvers/solvers.py",
+        "python-paper/worker.py",
+    ],
+    code: "solvers.py",
+    arguments: "run --time",
+};
+
+/// Writes a small paper or a benchmark into a new folder with this name.
+pub(super) fn new(session: &Session, arguments: &NewArguments, links: &str) -> Result<Status> {
+    let slug = arguments.slug.as_str();
+    let starter = if arguments.solvers { &SOLVERS } else { &PAPER };
+    let manifest = Path::new(starter.folder).join("paper.toml");
+    let examples = examples(session, &manifest)?;
     let folder = Path::new(slug);
     if folder.exists() {
         return usage_error(format!("{slug} already exists"));
     }
 
-    let mut text = read(&examples.join(MANIFEST))?.replacen("../../", "", 1);
+    let mut text = read(&examples.join(manifest))?.replacen("../../", "", 1);
     // Seeds and reports go by this name, which is otherwise the folder's.
-    let keys = format!("{TITLE}{links}\npaper.slug = {}", json!(slug));
-    text = text.replacen(TITLE, &keys, 1);
-    if let Some(title) = title {
+    let keys = format!("{}{links}\npaper.slug = {}", starter.title, json!(slug));
+    text = text.replacen(starter.title, &keys, 1);
+    if let Some(title) = &arguments.title {
         // A JSON string is also a TOML string.
-        text = text.replacen(TITLE, &json!(title).to_string(), 1);
+        text = text.replacen(starter.title, &json!(title).to_string(), 1);
     }
 
     let mut changes = Changes::default();
     changes.write(&folder.join("paper.toml"), &text)?;
-    for (example, name) in FILES {
-        changes.write(
-            &folder.join(name),
-            &read(&examples.join(example).join(name))?,
-        )?;
+    for path in starter.files {
+        let name = Path::new(path).file_name().unwrap_or_default();
+        changes.write(&folder.join(name), &read(&examples.join(path))?)?;
     }
     changes.write(&folder.join(".gitignore"), "/runs\n/scratch\n__pycache__\n")?;
     changes.write(&folder.join(".gitattributes"), ATTRIBUTES)?;
@@ -58,18 +86,19 @@ pub(super) fn new(
 
     let value = json!({ "schema": 1, "paper": slug, "folder": absolute(folder)? });
     let message = format!(
-        "wrote {slug}; edit its paper.toml and experiment.py, and run it with\n\
+        "wrote {slug}; edit its paper.toml and {}, and run it with\n\
          pip install -r {slug}/requirements.txt\n\
-         cargo reproduce --root {slug} run"
+         cargo reproduce --root {slug} {}",
+        starter.code, starter.arguments
     );
     session.print_result(&value, &message)?;
     Ok(Status::Success)
 }
 
-/// Returns the project's `examples` folder, or else that of the release.
-fn examples(session: &Session) -> Result<PathBuf> {
+/// Returns the project's `examples` folder if it has this manifest, or else that of the release.
+fn examples(session: &Session, manifest: &Path) -> Result<PathBuf> {
     let in_project = session.project()?.root().join("examples");
-    if in_project.join(MANIFEST).is_file() {
+    if in_project.join(manifest).is_file() {
         return Ok(in_project);
     }
     match Installation::open(&session.config, Path::new(""))? {

@@ -1,12 +1,15 @@
-"""A logistic regression and four NumPy solvers, which benchopt and our worker both run."""
+"""A logistic regression with four NumPy solvers and one of scikit-learn's, which benchopt and our worker both run."""
 
 from __future__ import annotations
 
+import warnings
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass
 
 import numpy as np
 from numpy.typing import NDArray
+from sklearn.exceptions import ConvergenceWarning
+from sklearn.linear_model import LogisticRegression
 
 Array = NDArray[np.float64]
 
@@ -93,6 +96,15 @@ def newton(problem: Problem) -> Iterator[Array]:
         hessian = (rows.T * (errors * (1 - errors))) @ rows / len(rows) + PENALTY * np.eye(len(w))
         w = w - np.linalg.solve(hessian, problem.gradient(w))
         yield w
+
+
+def restarted(problem: Problem, max_iter: int) -> Array:
+    """Returns the result of scikit-learn's L-BFGS, which has no callback."""
+    labels = np.resize([1.0, -1.0], len(problem.rows))
+    model = LogisticRegression(C=1 / (PENALTY * len(labels)), fit_intercept=False, tol=0, max_iter=max_iter)
+    with warnings.catch_warnings():
+        warnings.simplefilter("ignore", ConvergenceWarning)
+        return model.fit(problem.rows * labels[:, None], labels).coef_[0]
 
 
 SOLVERS: dict[str, Callable[[Problem], Iterator[Array]]] = {

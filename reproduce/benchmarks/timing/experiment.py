@@ -5,7 +5,7 @@ from __future__ import annotations
 import functools
 
 import numpy as np
-from algorithms import SOLVERS, Problem
+from algorithms import SOLVERS, Problem, restarted
 
 import worker
 
@@ -19,6 +19,13 @@ def load(samples: int, features: int, seed: int) -> tuple[Problem, float]:
 def solvers(cell: worker.Cell, method: str, samples: int, features: int, seed: int, steps: int) -> None:
     """Runs one of the solvers that benchopt runs too."""
     problem, minimum = load(samples, features, seed)
+    if method == "restarted":
+        for step in cell.checkpoints:
+            with cell.timed(restart=True):
+                w = restarted(problem, step)
+            cell.at(step, gap=problem.loss(w) - minimum)
+        return
+
     iterates = SOLVERS[method](problem)
     for step in range(1, steps + 1):
         with cell.timed():
@@ -27,9 +34,9 @@ def solvers(cell: worker.Cell, method: str, samples: int, features: int, seed: i
 
 
 def planted(cell: worker.Cell, method: str, samples: int, features: int, seed: int, steps: int) -> None:
-    """Runs gradient descent, in which `slower` does a fifth more work and `evaluated` evaluates a hundred times."""
+    """Runs gradient descent. `slower` does a fifth more work, `light` a fifth less, and `evaluated` evaluates often."""
     problem, minimum = load(samples, features, seed)
-    gradients = 6 if method == "slower" else 5
+    gradients = {"slower": 6, "light": 4}.get(method, 5)
     evaluations = 100 if method == "evaluated" else 1
     w = problem.zero()
     for step in range(1, steps + 1):

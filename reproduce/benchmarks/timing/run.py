@@ -1,7 +1,8 @@
-"""Measures how precise timed runs are: `run.py PROGRAM [spread|rates|evaluation] [--load N] [--seed N]`.
+"""Measures how precise timed runs are: `run.py PROGRAM [PART] [--load N] [--seed N] [--runs N]`.
 
-`spread` runs the same solvers through benchopt and through a worker. `rates` counts false and found differences, and
-`evaluation` slows the evaluation down. `--load` keeps that many other processes busy.
+`spread` runs the same solvers through benchopt and through a worker. `rates` counts false, found and withheld
+differences, and `evaluation` slows the evaluation down. `starter` compares the times of `new --python --solvers` with a
+direct measurement. `--load` keeps that many other processes busy, and `--runs` replaces each part's number of runs.
 """
 
 from __future__ import annotations
@@ -18,7 +19,7 @@ import sys
 import tempfile
 from collections import Counter
 from collections.abc import Iterator
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import Any
 
@@ -41,6 +42,7 @@ class Bench:
     program: str
     folder: Path
     seed: int
+    runs: int | None
 
     def call(self, command: list[str]) -> tuple[str, float]:
         """Returns a command's output and its CPU seconds, with those of its child processes."""
@@ -68,7 +70,8 @@ class Bench:
     def benchopt(self) -> tuple[dict[str, float], float]:
         """Like `ours`, with the median of benchopt's repetitions."""
         cases = tomllib.loads((HERE / "manifest.toml").read_text())["experiment"][0]["cases"]
-        solvers = [f"--solver=stepwise[method={case['method']},steps={case['steps']}]" for case in cases]
+        kinds = ["restarted" if case["method"] == "restarted" else "stepwise" for case in cases]
+        solvers = [f"--solver={kind}[method={it['method']},steps={it['steps']}]" for kind, it in zip(kinds, cases)]
         options = f"--n-repetitions={BENCHOPT_REPETITIONS} --max-runs=1000 --no-timeout --no-plot --no-cache".split()
         outputs = self.folder / "peer/outputs"
         shutil.rmtree(outputs, ignore_errors=True)
@@ -85,7 +88,7 @@ def medians(paper: dict[str, Any], metric: str) -> dict[str, float]:
 
 def spread(bench: Bench) -> None:
     """Prints the relative standard deviation of each time ratio. The programs take turns."""
-    runs = [(bench.ours(), bench.benchopt()) for _ in range(REPEATS)]
+    runs = [(bench.ours(), bench.benchopt()) for _ in range(bench.runs or REPEATS)]
     for name, results in zip(["reproduce", "benchopt"], zip(*runs)):
         deviations = []
         for method in sorted(results[0][0].keys() - {BASELINE}):
@@ -97,19 +100,40 @@ def spread(bench: Bench) -> None:
 
 
 def rates(bench: Bench) -> None:
-    """Prints the verdicts on two identical methods, and on one that does a fifth more work."""
+    """Prints the verdicts on two identical methods, and on true factors of 1.2 and 1.5."""
     verdicts: Counter[tuple[str, str]] = Counter()
-    for _ in range(RATE_RUNS):
-        paper, _ = bench.timed_run("planted")
-        verdicts.update((claim["id"], claim["verdict"]) for claim in paper["claims"])
+    runs = bench.runs or RATE_RUNS
+    for _ in range(runs):
+        for claim in bench.timed_run("planted")[0]["claims"]:
+            is_withheld = "could reverse the claim" in claim["reason"]
+            verdicts[claim["id"], "withheld" if is_withheld else claim["verdict"]] += 1
     for (claim, verdict), count in sorted(verdicts.items()):
-        print(f"{claim}: {verdict} in {count} of {RATE_RUNS} runs")
+        print(f"{claim}: {verdict} in {count} of {runs} runs")
+    print(f"ordinary comparisons withheld: {verdicts['ordinary', 'withheld']} of {runs}")
+
+
+def starter(bench: Bench) -> None:
+    """Prints each time of the Lasso starter beside a direct measurement, which needs an idle machine."""
+    bench.call([bench.program, "new", "lasso", "--python", "--solvers"])
+    lasso = replace(bench, folder=bench.folder / "lasso")
+    shutil.copy(HERE / "direct.py", lasso.folder)
+    # Both measurements must draw the same problem.
+    code = lasso.folder / "experiment.py"
+    code.write_text(code.read_text().replace('cell.seeds["data"]', str(bench.seed)))
+
+    output, _ = lasso.call([bench.program, "run", f"--time={bench.runs}" if bench.runs else "--time", "--json"])
+    rows = [row for row in json.loads(output)["papers"][0]["table"] if row["metric"] == "seconds-needed"]
+    for penalty in sorted({row["axis.penalty"] for row in rows}):
+        direct = json.loads(lasso.call([sys.executable, "direct.py", str(bench.seed), str(penalty)])[0])
+        for method, ours in [(row["axis.method"], row["median"]) for row in rows if row["axis.penalty"] == penalty]:
+            times = f"{1e3 * ours:.2f} ms, and {1e3 * direct[method]:.2f} ms directly"
+            print(f"starter: {method} at penalty {penalty}: {times} ({ours / direct[method] - 1:+.1%})")
 
 
 def evaluation(bench: Bench) -> None:
     """Prints the change of a method's time if its evaluation takes a hundred times as long."""
     changes = []
-    for _ in range(REPEATS):
+    for _ in range(bench.runs or REPEATS):
         times = medians(bench.timed_run("planted", "--set", "method=first,evaluated")[0], "seconds")
         changes.append(times["evaluated"] / times["first"] - 1)
     print(f"slower evaluation: {statistics.median(changes):+.1%}, from {min(changes):+.1%} to {max(changes):+.1%}")
@@ -128,12 +152,13 @@ def busy(processes: int) -> Iterator[None]:
 
 
 def main() -> None:
-    parts = {part.__name__: part for part in [spread, rates, evaluation]}
+    parts = {part.__name__: part for part in [spread, rates, evaluation, starter]}
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("program", type=os.path.abspath)
     parser.add_argument("part", nargs="?", choices=parts)
     parser.add_argument("--load", type=int, default=0)
     parser.add_argument("--seed", type=int, default=0)
+    parser.add_argument("--runs", type=int)
     arguments = parser.parse_args()
 
     with tempfile.TemporaryDirectory() as scratch, busy(arguments.load):
@@ -141,7 +166,7 @@ def main() -> None:
         (folder / "manifest.toml").rename(folder / "paper.toml")
         shutil.copy(HERE.parents[2] / "examples/python-paper/worker.py", folder)
         for name in [arguments.part] if arguments.part else parts:
-            parts[name](Bench(arguments.program, folder, arguments.seed))
+            parts[name](Bench(arguments.program, folder, arguments.seed, arguments.runs))
 
 
 if __name__ == "__main__":

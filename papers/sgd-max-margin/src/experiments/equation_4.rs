@@ -3,12 +3,11 @@
 //! That limit stays the same when the data are scaled up, although the loss's curvature grows. A step
 //! on one of the two samples then misclassifies the other by more than it gains.
 
-use faer::Col;
 use harness_cell::ranges::{BoundedInt, Positive, Within};
 use harness_cell::{CellContext, CellResult, Experiment, Outcome};
 use serde::Deserialize;
 
-use crate::method::adapter::{Plain, entries};
+use crate::method::adapter::Plain;
 use crate::problems::data::{Instance, planar};
 use crate::problems::losses::Loss;
 use crate::problems::sampler::{Order, Sampler};
@@ -32,16 +31,15 @@ impl Experiment for Equation4 {
     fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let (c, batch, order) = (self.scale.get(), self.batch.size(), Order::WithReplacement);
         let set = Instance::unchanged(planar(&[[c, 4.0 * c], [c, -2.0 * c]]))?;
-        let plain = Plain::new(&set.rows, self.loss, batch);
+        let mut plain = Plain::new(&set.rows, self.loss, batch, &[0.0; 2]);
         let mut sampler = Sampler::new(order, 2, batch, cell.stream("order")?);
         let eta =
             batch as f64 * *self.step_factor * self.step_unit.step(&set, self.loss, order, batch);
 
-        let mut w = Col::<f64>::zeros(2);
         for epoch in 1..=cell.last_step() {
             cell.check_stop()?;
-            w = plain.steps(eta, sampler.next_epoch(), w);
-            let loss = set.loss(self.loss, &entries(&w));
+            plain.epoch(eta, sampler.next_epoch());
+            let loss = set.loss(self.loss, &plain.weights());
             if loss.is_nan() || loss > MAX_LOSS {
                 return Ok(Outcome::Diverged { step: epoch });
             }

@@ -3,12 +3,11 @@
 //! The figure comes from Soudry et al. (2018), who give the batch size and the momentum. We inferred
 //! w(0) = 0, η/B = 1/σ², sampling with replacement, and that t counts epochs.
 
-use faer::Col;
 use harness_cell::{CellContext, CellResult, Experiment, Outcome};
-use kit_linalg::ordered::norm;
+use harness_numerics::kernels::norm;
 use serde::Deserialize;
 
-use crate::method::adapter::{Plain, entries};
+use crate::method::adapter::Plain;
 use crate::problems::data::{Instance, planar};
 use crate::problems::losses::Loss;
 use crate::problems::sampler::{Order, Sampler};
@@ -46,12 +45,11 @@ pub(crate) struct Figure2 {
 impl Experiment for Figure2 {
     fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let set = Instance::unchanged(planar(&SAMPLES))?;
-        let plain = Plain::new(&set.rows, self.loss, BATCH);
+        let mut plain = Plain::new(&set.rows, self.loss, BATCH, &[0.0; 2]);
         let rng = cell.stream("order")?;
         let mut sampler = Sampler::new(Order::WithReplacement, SAMPLES.len(), BATCH, rng);
         let first_eta = BATCH as f64 / (set.sigma * set.sigma);
 
-        let (mut w, mut velocity) = (Col::<f64>::zeros(2), Col::<f64>::zeros(2));
         let mut path = Vec::new();
         for epoch in 1..=cell.last_step() {
             cell.check_stop()?;
@@ -60,30 +58,21 @@ impl Experiment for Figure2 {
                 sampler.next_epoch(),
             );
             match self.method {
-                Method::Sgd => w = plain.steps(eta, order, w),
-                Method::Momentum => {
-                    for batch in order.chunks(BATCH) {
-                        let step = plain.steps(eta, batch, w.clone()) - &w;
-                        velocity = MOMENTUM * velocity + (1.0 - MOMENTUM) * step;
-                        w += &velocity;
-                    }
-                }
+                Method::Sgd => plain.epoch(eta, order),
+                Method::Momentum => plain.momentum_epoch(eta, MOMENTUM, order),
             }
             if cell.checkpoints().binary_search(&epoch).is_ok() {
-                path.push((epoch, w.clone()));
+                path.push((epoch, plain.weights()));
             }
         }
 
         // Panel B divides by the last norm, so nothing can be recorded earlier.
-        let last_norm = norm(&w);
+        let last_norm = norm(&plain.weights());
         for (epoch, w) in &path {
-            let place = set.place(&entries(w));
+            let place = set.place(w);
             let metrics = [
                 ("normalised-norm", norm(w) / last_norm),
-                (
-                    "mean-loss",
-                    set.loss(self.loss, &entries(w)) / SAMPLES.len() as f64,
-                ),
+                ("mean-loss", set.loss(self.loss, w) / SAMPLES.len() as f64),
                 ("angle-gap", place.cosine_gap),
                 ("margin-gap", place.margin_gap),
                 ("log-epochs", libm::log(*epoch as f64)),

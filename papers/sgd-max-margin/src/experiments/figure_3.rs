@@ -3,7 +3,6 @@
 //! The caption gives N, the support vectors and the learning rates. We inferred sampling with
 //! replacement and the distribution of the other samples, and that epoch 1 is the start.
 
-use faer::{Col, col};
 use harness_cell::ranges::BoundedInt;
 use harness_cell::{AxisError, CellContext, CellResult, Experiment, Outcome};
 use harness_numerics::elementary::softplus_in_place;
@@ -15,8 +14,8 @@ use serde::Deserialize;
 use crate::experiments::stochastic::Scaling;
 use crate::extremes::min_or_nan;
 use crate::fast;
-use crate::method::adapter::{Plain, entries};
-use crate::problems::data::{Instance, planar};
+use crate::method::adapter::Plain;
+use crate::problems::data::{Instance, normals, planar};
 use crate::problems::losses::Loss;
 use crate::problems::sampler::{Order, Sampler};
 use crate::problems::separator::Rows;
@@ -61,7 +60,6 @@ impl Experiment for Figure3 {
     fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let set = Instance::unchanged(cloud(&mut cell.stream("instance")?))?;
         let batch = self.batch.size();
-        let plain = Plain::new(&set.rows, Loss::Logistic, batch);
         let mut sampler = Sampler::new(
             Order::WithReplacement,
             SAMPLES,
@@ -71,9 +69,10 @@ impl Experiment for Figure3 {
         let first_step = printed_limit(&set, Loss::Logistic) / self.scaling.shrink(batch);
         let rng = &mut cell.stream("start")?;
         let mut w = match self.initial {
-            Initial::Fitted => col![1.25, -0.52],
-            Initial::Normal => Col::from_fn(2, |_| standard_normal(rng)),
+            Initial::Fitted => vec![1.25, -0.52],
+            Initial::Normal => normals(2, rng),
         };
+        let mut plain = Plain::new(&set.rows, Loss::Logistic, batch, &w);
 
         for epoch in 1..=cell.last_step() {
             cell.check_stop()?;
@@ -82,16 +81,15 @@ impl Experiment for Figure3 {
                     self.schedule.step(first_step, epoch - 2),
                     sampler.next_epoch(),
                 );
-                w = if self.optimised {
-                    let mut weights = entries(&w);
-                    fast::epoch::epoch(&set.rows, Loss::Logistic, step, batch, order, &mut weights);
-                    weights.into_iter().collect()
+                if self.optimised {
+                    fast::epoch::epoch(&set.rows, Loss::Logistic, step, batch, order, &mut w);
                 } else {
-                    plain.steps(batch as f64 * step, order, w)
-                };
+                    plain.epoch(batch as f64 * step, order);
+                    w = plain.weights();
+                }
             }
             if cell.checkpoints().contains(&epoch) {
-                cell.at(epoch, &measure(&set, &entries(&w)))?;
+                cell.at(epoch, &measure(&set, &w))?;
             }
         }
         Ok(Outcome::Done)

@@ -3,13 +3,12 @@
 //! The paper states no other setting. We use planted data, with the number of samples, the batch size
 //! and the learning rate of Figure 2, so only the curves' shapes can be compared.
 
-use faer::Col;
 use harness_cell::ranges::BoundedInt;
 use harness_cell::{CellContext, CellResult, Experiment};
-use kit_linalg::ordered::norm;
+use harness_numerics::kernels::norm;
 use serde::Deserialize;
 
-use crate::method::adapter::{Plain, entries};
+use crate::method::adapter::Plain;
 use crate::problems::data::{CURVATURES, Instance, planted};
 use crate::problems::losses::Loss;
 use crate::problems::sampler::{Order, Sampler};
@@ -33,7 +32,6 @@ impl Experiment for Figure4 {
             CURVATURES,
             &mut cell.stream("instance")?,
         ))?;
-        let plain = Plain::new(&set.rows, self.loss, BATCH);
         let mut sampler = Sampler::new(
             Order::WithReplacement,
             SAMPLES,
@@ -43,13 +41,14 @@ impl Experiment for Figure4 {
         let eta = BATCH as f64 / (set.sigma * set.sigma);
 
         cell.run_steps(
-            &mut Col::<f64>::zeros(d),
-            |w| *w = plain.steps(eta, sampler.next_epoch(), w.clone()),
-            |w, epoch| {
+            &mut Plain::new(&set.rows, self.loss, BATCH, &vec![0.0; d]),
+            |plain| plain.epoch(eta, sampler.next_epoch()),
+            |plain, epoch| {
+                let w = plain.weights();
                 [
                     ("iterations", epoch as f64 * (SAMPLES / BATCH) as f64),
-                    ("loss", set.loss(self.loss, &entries(w))),
-                    ("relative-norm", norm(&*w) * set.separator.margin),
+                    ("loss", set.loss(self.loss, &w)),
+                    ("relative-norm", norm(&w) * set.separator.margin),
                 ]
             },
         )

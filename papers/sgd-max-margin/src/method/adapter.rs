@@ -1,5 +1,7 @@
 //! Connects the plain form to the experiments' datasets.
 
+use std::mem;
+
 use faer::{Col, Mat};
 
 use crate::method::plain::{logistic_derivative, train, train_epoch};
@@ -7,29 +9,52 @@ use crate::problems::losses::Loss;
 use crate::problems::sampler::Sampler;
 use crate::problems::separator::Rows;
 
-/// The arguments of the plain form that stay the same throughout a run.
+/// A run of the plain form.
 pub(crate) struct Plain {
     x: Mat<f64>,
     y: Col<f64>,
     loss: Loss,
     batch_size: usize,
+    w: Col<f64>,
+    velocity: Col<f64>,
 }
 
 impl Plain {
-    pub(crate) fn new(rows: &Rows, loss: Loss, batch_size: usize) -> Self {
+    pub(crate) fn new(rows: &Rows, loss: Loss, batch_size: usize, start: &[f64]) -> Self {
         // The rows are y·x, so any labels give the same run. Mixed ones expose a forgotten y.
         let y = Col::from_fn(rows.count(), |i| [1.0, -1.0][i % 2]);
         let x = Mat::from_fn(rows.count(), rows.dimension, |i, j| y[i] * rows.row(i)[j]);
+        let (w, velocity) = (start.iter().copied().collect(), Col::zeros(start.len()));
         Self {
             x,
             y,
             loss,
             batch_size,
+            w,
+            velocity,
         }
     }
 
-    /// Takes a step from w on each batch in `order`, with the learning rate η.
-    pub(crate) fn steps(&self, eta: f64, order: &[u32], w: Col<f64>) -> Col<f64> {
+    /// Takes a step on each batch in `order`, with the learning rate η.
+    pub(crate) fn epoch(&mut self, eta: f64, order: &[u32]) {
+        let w = mem::replace(&mut self.w, Col::zeros(0));
+        self.w = self.steps(eta, order, w);
+    }
+
+    /// Like [`Self::epoch`], but moves by an exponential average of the plain form's steps.
+    pub(crate) fn momentum_epoch(&mut self, eta: f64, momentum: f64, order: &[u32]) {
+        for batch in order.chunks(self.batch_size) {
+            let step = self.steps(eta, batch, self.w.clone()) - &self.w;
+            self.velocity = momentum * &self.velocity + (1.0 - momentum) * step;
+            self.w += &self.velocity;
+        }
+    }
+
+    pub(crate) fn weights(&self) -> Vec<f64> {
+        self.w.iter().copied().collect()
+    }
+
+    fn steps(&self, eta: f64, order: &[u32], w: Col<f64>) -> Col<f64> {
         let derivative = |margin| match self.loss {
             Loss::Logistic => logistic_derivative(margin),
             other => -other.pull(margin),
@@ -50,10 +75,6 @@ fn indices(order: &[u32]) -> Vec<usize> {
     order.iter().map(|&i| i as usize).collect()
 }
 
-pub(crate) fn entries(w: &Col<f64>) -> Vec<f64> {
-    w.iter().copied().collect()
-}
-
 /// Continues from w with the plain form, at the given step size per sample, and returns the new w.
 pub(crate) fn train_plain(
     rows: &Rows,
@@ -62,22 +83,24 @@ pub(crate) fn train_plain(
     epochs: u64,
     w: &[f64],
 ) -> Vec<f64> {
-    let plain = Plain::new(rows, Loss::Logistic, sampler.batch);
+    let mut plain = Plain::new(rows, Loss::Logistic, sampler.batch, w);
     let eta = plain.batch_size as f64 * step;
 
     // `train` starts at 0, so a run from any other point calls its loop's body.
-    entries(&if w.iter().all(|&entry| entry == 0.0) {
+    if w.iter().all(|&entry| entry == 0.0) {
         let draw_epoch = || indices(sampler.next_epoch());
-        train(
+        plain.w = train(
             &plain.x,
             &plain.y,
             eta,
             plain.batch_size,
             epochs,
             draw_epoch,
-        )
+        );
     } else {
-        let start = w.iter().copied().collect();
-        (0..epochs).fold(start, |w, _| plain.steps(eta, sampler.next_epoch(), w))
-    })
+        for _ in 0..epochs {
+            plain.epoch(eta, sampler.next_epoch());
+        }
+    }
+    plain.weights()
 }

@@ -112,12 +112,6 @@ const IDENTICAL: &[Identical] = &[
         reason: NO_ARRIVAL,
     },
     Identical {
-        experiment: "sparsified-sgd/ball",
-        axis: "method",
-        values: &["dense", "dense-non-zeros"],
-        reason: SAME_UPDATE,
-    },
-    Identical {
         experiment: "sparsified-sgd/counterexample",
         axis: "method",
         values: &["dense", "dense-non-zeros"],
@@ -125,12 +119,6 @@ const IDENTICAL: &[Identical] = &[
     },
     Identical {
         experiment: "sparsified-sgd/exact",
-        axis: "method",
-        values: &["dense", "dense-non-zeros"],
-        reason: SAME_UPDATE,
-    },
-    Identical {
-        experiment: "sparsified-sgd/nonconvex-bound",
         axis: "method",
         values: &["dense", "dense-non-zeros"],
         reason: SAME_UPDATE,

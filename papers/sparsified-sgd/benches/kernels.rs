@@ -144,6 +144,9 @@ fn cells(criterion: &mut Criterion) {
         "digits-methods method=qsgd-1 hidden=32 epochs=2",
         "stationary method=topk-ef steps=800",
         "exact method=topk-ef dimension=50 sparsity=10",
+        "figure-3b percent=1 dimension=1024 rows=640 batch=80 epoch-steps=1",
+        "figure-1b percent=1 dimension=1024 rows=640 batch=80 epoch-steps=1",
+        "theorem-2 steps=200",
     ] {
         let run = LazyCell::new(|| repeatable(&sparsified_sgd::PAPER, cell, keep_setups));
         criterion.bench_function(&format!("sparsified-sgd/cell/{cell}"), |bencher| {

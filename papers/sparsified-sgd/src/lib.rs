@@ -18,14 +18,20 @@ use crate::experiments::networks::{
 };
 use crate::experiments::nonconvex::Stationary;
 use crate::experiments::{contest, convex, convnet, demo, spectrum, table, text};
-use crate::supplementary::preliminary::{LeastSquaresSetup, WeakFeedback};
-use crate::supplementary::{counterexample, gradient_bound};
+use crate::experiments::{figure_1, figure_2, figure_3, lemma_1, theorem_2};
+use crate::problems::tasks::TaskSetup;
+use crate::supplementary::counterexample;
+use crate::supplementary::optimised::OptimisedFigure3;
 
 /// The paper's manifest and experiments.
 pub static PAPER: Paper = Paper {
     slug: "sparsified-sgd",
     manifest: concat!(
         include_str!("../paper.toml"),
+        "\n#:file manifest/figures.toml\n",
+        include_str!("../manifest/figures.toml"),
+        "\n#:file manifest/theorems.toml\n",
+        include_str!("../manifest/theorems.toml"),
         "\n#:file manifest/claims.toml\n",
         include_str!("../manifest/claims.toml"),
         "\n#:file manifest/details.toml\n",
@@ -51,6 +57,14 @@ pub static PAPER: Paper = Paper {
     ),
     experiments: &[
         Runner::of::<demo::Demo>("demo"),
+        // The paper's figures and theorems.
+        Runner::with_setup::<TaskSetup, figure_1::Figure1>("figure-1"),
+        Runner::with_setup::<figure_2::SampledGradients, figure_2::Figure2>("figure-2"),
+        Runner::with_setup::<TaskSetup, figure_3::Figure3>("figure-3"),
+        Runner::of::<theorem_2::Theorem2>("theorem-2"),
+        Runner::of::<lemma_1::Lemma1>("lemma-1"),
+        Runner::with_setup::<convex::BallSetup, convex::Corollary1>("corollary-1"),
+        // Our own problems.
         Runner::with_setup::<text::Text, text::TextMethods>("text-methods")
             .sharing::<text::DenseRun>(),
         Runner::with_setup::<text::Text, text::TextResiduals>("text-withheld"),
@@ -63,16 +77,14 @@ pub static PAPER: Paper = Paper {
         Runner::of::<contest::Contest>("contest"),
         Runner::of::<convnet::Training>("convnet"),
         Runner::with_setup::<convex::LowNoiseSetup, convex::Residuals>("regression-withheld"),
-        Runner::with_setup::<convex::BallSetup, convex::Ball>("ball"),
-        Runner::with_setup::<convex::BallSetup, convex::PlainBall>("plain-ball"),
+        Runner::with_setup::<convex::BallSetup, convex::Ball>("plain-ball"),
         Runner::with_setup::<convex::NoisySetup, convex::StationaryLoss>("level"),
         Runner::of::<Stationary>("stationary"),
         Runner::of::<Exact>("exact"),
         Runner::of::<spectrum::Spectrum>("spectrum"),
         // Supplementary work.
-        Runner::of::<gradient_bound::GradientBound>("nonconvex-bound"),
         Runner::of::<counterexample::Divergence>("counterexample"),
-        Runner::with_setup::<LeastSquaresSetup, WeakFeedback>("weak-memory"),
+        Runner::with_setup::<TaskSetup, OptimisedFigure3>("figure-3-optimised"),
     ],
     checks: &[],
 };

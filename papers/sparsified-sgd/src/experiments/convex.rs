@@ -1,8 +1,8 @@
 //! Experiments on linear regression: the error-feedback residuals, the time to reach a ball around
-//! the minimiser and its derived bound, and the stationary loss at a constant step size.
+//! the minimiser, the ball of Corollary 1, and the stationary loss at a constant step size.
 //!
 //! v is the iterate and x* the minimiser. Each node sends K of n entries, and γ = √(1 − K/n). α is
-//! the step size and L the smoothness constant.
+//! the step size.
 
 use harness_cell::ranges::{BoundedInt, Positive};
 use harness_cell::{
@@ -14,10 +14,9 @@ use kit_optimisers::StepSizes;
 use rand_chacha::ChaCha8Rng;
 use serde::Deserialize;
 
-use crate::experiments::Form;
 use crate::experiments::watch::{Watch, Watched};
 use crate::fast::cluster::{Cluster, Streams};
-use crate::fast::compressors::{Method, kept};
+use crate::fast::compressors::{Method, Percent, kept};
 use crate::method::adapter::PlainTopK;
 use crate::problems::gaussian_vector;
 use crate::problems::partition::partition_randomly;
@@ -199,17 +198,25 @@ impl Shared for BallSetup {
 
 /// The initial distance ‖x₀ − x*‖.
 const INITIAL_DISTANCE: f64 = 3.0;
-/// The smoothness constant L = 1 + λ, since the rows have unit length.
-const SMOOTHNESS: f64 = 1.0 + BALL.ridge;
-/// A factor on the initial second moment, which a run can exceed.
-const MOMENT_HEADROOM: f64 = 1.5;
 
-/// Returns M² + κ, where κ = 2√ε L M γ/(1 − γ).
-fn moment_with_compression(initial_moment: f64, epsilon: f64, density: f64) -> f64 {
-    let m_squared = MOMENT_HEADROOM * initial_moment;
-    let gamma = (1.0 - density).sqrt();
-    let kappa = 2.0 * (epsilon * m_squared).sqrt() * SMOOTHNESS * gamma / (1.0 - gamma);
-    m_squared + kappa
+/// Measures the smallest radius √ε = MC′/c that the paper's Corollary 1 allows, relative to the
+/// initial distance. It favours the corollary: ξ is 0, and M² is the second moment at the start.
+#[derive(Debug, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct Corollary1 {
+    percent: Percent,
+}
+
+impl Experiment for Corollary1 {
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
+        let ball = &*cell.shared::<BallSetup>()?;
+        let n = ball.start.len();
+        let gamma = (1.0 - kept(*self.percent, n) as f64 / n as f64).sqrt();
+        let c_prime = 2.0 * gamma / (1.0 - gamma);
+        let radius = ball.second_moment.sqrt() * c_prime / ball.convexity;
+        cell.scalar("radius", radius / INITIAL_DISTANCE)?;
+        Ok(Outcome::Done)
+    }
 }
 
 /// The number of entries K that a node sends.
@@ -221,18 +228,15 @@ enum Kept {
 }
 
 /// The rule for the step size.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
+#[derive(Clone, Copy, Debug, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 enum Rule {
     /// cε/M², which is optimal for dense SGD.
     Dense,
-    /// cε/(M² + κ) with κ = 2√ε L M γ/(1 − γ), which optimises the derived bound for one node. The
-    /// distance is then measured at x instead of v.
-    Bound,
 }
 
 /// Measures the steps until ‖v − x*‖² ≤ ε. The limit is 2 ln(e‖x₀ − x*‖²/ε)/(αc) steps, after which
-/// the derived bound on the failure probability is ½.
+/// dense SGD's bound on the failure probability is ½. The plain form takes top-k's steps.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct Ball {
@@ -245,29 +249,6 @@ pub(crate) struct Ball {
 
 impl Experiment for Ball {
     fn run(&self, cell: &CellContext<'_>) -> CellResult {
-        self.run_in(Form::Optimised, cell)
-    }
-}
-
-/// Like [`Ball`], but the plain form takes top-k's steps. [`Rule::Bound`] reads the residuals, which
-/// only the optimised form exposes.
-#[derive(Debug, Deserialize)]
-#[serde(transparent)]
-pub(crate) struct PlainBall(Ball);
-
-impl Experiment for PlainBall {
-    fn run(&self, cell: &CellContext<'_>) -> CellResult {
-        let Self(ball) = self;
-        let form = match (ball.method, ball.rule) {
-            (Method::TopkEf, Rule::Dense) => Form::Plain,
-            _ => Form::Optimised,
-        };
-        ball.run_in(form, cell)
-    }
-}
-
-impl Ball {
-    fn run_in(&self, form: Form, cell: &CellContext<'_>) -> CellResult {
         let ball = &*cell.shared::<BallSetup>()?;
         let dimension = ball.start.len();
         let kept = match self.kept {
@@ -279,41 +260,27 @@ impl Ball {
         let mut cluster = Cluster::new(start, &ball.partitions, self.method, kept, streams)?;
 
         let epsilon = 1.0 / *self.precision as f64;
-        let density = kept as f64 / dimension as f64;
-        let moment = match self.rule {
-            Rule::Dense => ball.second_moment,
-            Rule::Bound => moment_with_compression(ball.second_moment, epsilon, density),
+        let alpha = match self.rule {
+            Rule::Dense => ball.convexity * epsilon / ball.second_moment,
         };
-        let alpha = ball.convexity * epsilon / moment;
         let logarithm = 1.0 + libm::log(INITIAL_DISTANCE * INITIAL_DISTANCE / epsilon);
         let max_steps = 2.0 * logarithm / (alpha * ball.convexity);
 
-        let mut plain = (form == Form::Plain).then(|| {
+        let mut plain = (self.method == Method::TopkEf).then(|| {
             let model = Box::new(&ball.problem);
             PlainTopK::new(&cluster, model, kept, StepSizes::Constant(alpha))
         });
 
         let mut steps = f64::INFINITY;
-        // This stays zero if the distance is measured at v, and is v − x otherwise.
-        let mut residual = vec![0.0; dimension];
         while (cluster.steps as f64) < max_steps {
             cell.check_stop()?;
             match &mut plain {
                 Some(plain) => plain.step(&mut cluster),
                 None => cluster.step(&mut &ball.problem, alpha),
             }
-            if self.rule == Rule::Bound {
-                cluster.mean_residual(&mut residual);
-            }
 
-            let squared_distance: f64 = cluster
-                .parameters
-                .iter()
-                .zip(&residual)
-                .zip(&ball.problem.minimiser)
-                .map(|((v, e), optimum)| v - e - optimum)
-                .map(|offset| offset * offset)
-                .sum();
+            let pairs = cluster.parameters.iter().zip(&ball.problem.minimiser);
+            let squared_distance: f64 = pairs.map(|(v, x)| (v - x) * (v - x)).sum();
             if squared_distance <= epsilon {
                 steps = cluster.steps as f64;
                 break;

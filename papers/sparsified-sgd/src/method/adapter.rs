@@ -48,11 +48,11 @@ impl<'a> PlainTopK<'a> {
     }
 }
 
-fn to_column(x: &[f64]) -> Col<f64> {
+pub(super) fn to_column(x: &[f64]) -> Col<f64> {
     Col::from_fn(x.len(), |i| x[i])
 }
 
-fn as_slice(x: &Col<f64>) -> &[f64] {
+pub(super) fn as_slice(x: &Col<f64>) -> &[f64] {
     let contiguous = x.try_as_col_major().expect("an owned column is contiguous");
     contiguous.as_slice()
 }

@@ -9,6 +9,7 @@
 
 pub(crate) mod adapter;
 pub mod plain;
+pub(crate) mod simulation;
 
 pub use crate::fast::compressors::{Compressor, OneBit, Quantised, RandomK, TopK, TopKSigns};
 pub use crate::fast::in_place::{InPlaceTopK, NotFinite};

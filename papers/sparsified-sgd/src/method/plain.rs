@@ -1,7 +1,7 @@
 //! Top-k SGD with error feedback, as on the paper's page. Numbered comments quote its pseudo-code.
 //!
-//! It takes top-k's steps in the experiments `ball` and `large-ball`, and at 0.1 % density in
-//! `digits-methods`, so an edit here can change the paper's answer. It uses only faer's elementwise
+//! It produces our versions of the paper's Figures 1 to 3, and takes top-k's steps in several other
+//! experiments, so an edit here can change the paper's answer. It uses only faer's elementwise
 //! operations, which give the same bits on every processor.
 
 use faer::Col;

@@ -110,6 +110,18 @@ impl Csr {
         }
     }
 
+    /// Removes the columns that have no entry. The others keep their order.
+    pub(crate) fn without_empty_columns(mut self) -> Self {
+        let mut used = self.indices.clone();
+        used.sort_unstable();
+        used.dedup();
+        for index in &mut self.indices {
+            *index = used.partition_point(|column| column < index) as u32;
+        }
+        self.columns = used.len();
+        self
+    }
+
     /// Scales every non-zero row to unit length.
     pub fn normalise_rows(&mut self) {
         for range in self.starts.windows(2) {

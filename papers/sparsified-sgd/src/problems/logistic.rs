@@ -37,12 +37,17 @@ impl SparseLogistic {
         -label * elementary::sigmoid(-label * self.features.dot(row, point))
     }
 
-    /// Returns f(point).
-    pub fn value(&self, point: &[f64]) -> f64 {
+    /// Returns the sum of the rows' losses, without the regulariser.
+    pub(crate) fn total_loss(&self, point: &[f64]) -> f64 {
         let mut losses = self.margins(point);
         scale(-1.0, &mut losses);
         elementary::softplus_in_place(&mut losses);
-        self.row_weight() * (losses.iter().sum::<f64>() + 0.5 * squared_norm(point))
+        losses.iter().sum()
+    }
+
+    /// Returns f(point).
+    pub fn value(&self, point: &[f64]) -> f64 {
+        self.row_weight() * (self.total_loss(point) + 0.5 * squared_norm(point))
     }
 
     /// Returns ‖∇f(point)‖.

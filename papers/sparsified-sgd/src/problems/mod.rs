@@ -11,6 +11,7 @@ pub mod partition;
 pub mod quadratics;
 pub(crate) mod rcv1;
 pub mod regression;
+pub(crate) mod tasks;
 
 use harness_numerics::random::standard_normal;
 use rand_chacha::ChaCha8Rng;

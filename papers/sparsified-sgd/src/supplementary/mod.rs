@@ -1,5 +1,4 @@
 //! The code that only `manifest/supplementary/` runs. The paper's page needs none of it.
 
 pub(crate) mod counterexample;
-pub(crate) mod gradient_bound;
-pub mod preliminary;
+pub(crate) mod optimised;

@@ -45,9 +45,10 @@ fn no_axis_takes_nonsense() {
         ("momentum", &[-0.1, 0.0, 1.0, 2.0]),
     ];
     let of_counts = "terms documents steps every dimension nodes sparsity smallest largest precision \
-                     horizon hidden epochs larger channels rounds";
+                     horizon hidden epochs larger channels rounds rows batch epoch-steps copies";
     table.extend(of_counts.split_whitespace().map(|axis| (axis, counts)));
-    let of_sizes = "step-size step-factor reaching growing clipping target target-loss server-step";
+    let of_sizes = "step-size step-factor reaching growing clipping target target-loss server-step \
+                    epoch-step-size step-decay";
     table.extend(of_sizes.split_whitespace().map(|axis| (axis, sizes)));
     refuses_nonsense(&PAPER, &table);
 }

@@ -13,7 +13,6 @@ use sparsified_sgd::problems::gradients::Gradients;
 use sparsified_sgd::problems::logistic::SparseLogistic;
 use sparsified_sgd::problems::partition::{partition_by_label, partition_randomly};
 use sparsified_sgd::problems::regression::Regression;
-use sparsified_sgd::supplementary::preliminary::{Arm, LeastSquares, Preliminary};
 
 use super::kernels::by_sorting;
 use super::{assert_close, normals, stream};
@@ -212,16 +211,4 @@ fn cells_agree_with_closed_forms() {
     ];
     let lost = scalars("ball", &axes).scalars["steps"];
     assert!(lost.is_infinite(), "{lost}");
-}
-
-#[test]
-fn the_preliminary_scheme_fails_with_its_own_memory_only() {
-    let problem = LeastSquares::drawn(&mut stream(3));
-    assert_close(problem.start, 500.0, 1e-15);
-    let last = |arm| {
-        let mut run = Preliminary::new(arm, 1e-3, stream(1));
-        (0..2000).for_each(|_| run.step(&problem));
-        (problem.value(&run.point) - problem.minimum) / (problem.start - problem.minimum)
-    };
-    assert!(last(Arm::Published) < 0.02 && last(Arm::WeakTopk) > 0.2);
 }

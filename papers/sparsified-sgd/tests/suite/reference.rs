@@ -3,10 +3,7 @@
 //! published method, and the scale of the data determines the step size.
 
 use harness_numerics::kernels::{axpy, dot};
-use rand::SeedableRng;
-use rand_chacha::ChaCha8Rng;
 use sparsified_sgd::method::{ErrorFeedback, TopK};
-use sparsified_sgd::supplementary::preliminary::{Arm, LeastSquares, Preliminary};
 
 use crate::assert_close;
 
@@ -38,25 +35,5 @@ fn error_feedback_matches_the_authors_code() {
         (20, 0.631_086_566_829_782),
     ] {
         assert_close(losses[step - 1], expected, 1e-13);
-    }
-}
-
-/// Input: the problem drawn from the all-zero seed, with eight nodes, β = δ = 8e-4 and K = 25 or
-/// 100. For the published method, A and b were scaled by √8e-4 and the loss scaled back. The
-/// tolerance allows for our single-precision gradients.
-#[test]
-fn the_preliminary_scheme_matches_the_authors_code() {
-    let rng = ChaCha8Rng::from_seed([0; 32]);
-    let problem = LeastSquares::drawn(&mut rng.clone());
-    for (arm, after_10, after_100) in [
-        (Arm::WeakTopk, 497.880_724_058, 487.439_742_675),
-        (Arm::WeakDense, 497.618_291_491, 484.139_537_846),
-        (Arm::Published, 497.709_225_867, 484.651_552_946),
-    ] {
-        let mut run = Preliminary::new(arm, 8e-4, rng.clone());
-        for (steps, expected) in [(10, after_10), (90, after_100)] {
-            (0..steps).for_each(|_| run.step(&problem));
-            assert_close(problem.value(&run.point), expected, 1e-8);
-        }
     }
 }

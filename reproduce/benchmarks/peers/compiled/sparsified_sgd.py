@@ -1,4 +1,4 @@
-"""Data-parallel SGD on digits with eight nodes: dense, and top-k with error feedback."""
+"""Data-parallel SGD with eight nodes, dense or top-k with error feedback: on digits, and the paper's Figure 3b."""
 
 import math
 from functools import partial
@@ -12,6 +12,8 @@ from compiled.shared import broadcast, column_sums, f32, gather, softmax_gradien
 
 NODES, BATCH, HIDDEN, EPOCHS = 8, 8, 32, 40
 FIRST, SECOND, PARAMETERS = 65 * HIDDEN, 75 * HIDDEN, 75 * HIDDEN + 10
+# The regression of Figure 3b at size quick, with 1 % of the entries.
+ROWS, DIMENSION, NODE_BATCH, STEPS, REGRESSION_EPOCHS, KEPT = 10_000, 1024, 80, 15, 10, 10
 
 
 @compiled
@@ -36,7 +38,7 @@ def forward(point: F32, x: F32) -> tuple[F32, F32]:
 def mark(values: F64, threshold: float, found: Ints) -> int:
     """Collects the indices whose magnitude reaches the threshold, skipping blocks that have none."""
     count = 0
-    for start in range(0, PARAMETERS, 32):
+    for start in range(0, len(values), 32):
         block, hits = values[start : start + 32], 0
         for i in range(len(block)):
             hits += abs(block[i]) >= threshold
@@ -135,9 +137,48 @@ def run(kept: int, rng: np.random.Generator, _cell: Cell) -> float:
     return accuracy
 
 
+@compiled
+def regression_epoch(v: F64, residuals: F64, thresholds: F64, a: F64, b: F64, order: Ints, step_size: float) -> None:
+    """Takes the steps of one epoch. Each row is read from memory once, for its error and its gradient."""
+    found = np.zeros(DIMENSION + 1, np.int64)
+    for step in range(STEPS):
+        for node in range(NODES):
+            residual = residuals[node]
+            for index in order[node, step * NODE_BATCH : (step + 1) * NODE_BATCH]:
+                row, error = a[index], -b[index]
+                for i in range(DIMENSION):
+                    error += row[i] * v[i]
+                error *= step_size / NODE_BATCH
+                for i in range(DIMENSION):
+                    residual[i] += error * row[i]
+        for node in range(NODES):
+            thresholds[node] = send(residuals[node], KEPT, thresholds[node], found, v)
+
+
+def run_regression(rng: np.random.Generator, _cell: Cell) -> float:
+    """Draws the problem, and returns the last of the errors that it measures after each epoch."""
+    a, weights = rng.standard_normal((ROWS, DIMENSION)), rng.standard_normal(DIMENSION)
+    b = a @ (weights * math.sqrt(224.6) / np.linalg.norm(weights)) + rng.standard_normal(ROWS)
+    v, residuals, thresholds = np.zeros(DIMENSION), np.zeros((NODES, DIMENSION)), np.zeros(NODES)
+    errors = [np.mean((a @ v - b) ** 2)]
+    for epoch in range(REGRESSION_EPOCHS):
+        order = rng.permuted(np.arange(ROWS).reshape(NODES, -1), axis=1)
+        regression_epoch(v, residuals, thresholds, a, b, order, 0.257 / STEPS / (1 + 5.7 * math.sqrt(epoch)))
+        errors.append(np.mean((a @ v - b) ** 2))
+    return float(errors[-1])
+
+
 def peer(case: str, method: str, percent: float, kept: int) -> Peer:
     cell = f"epochs=40 hidden=32 larger=1 method={method} percent={percent} schedule=cosine step-size=0.15"
     return Peer(Work("digits-optimised", cell, "accuracy", 0.02, replicates=3, case=case), partial(run, kept))
 
 
-PEERS = [peer("dense", "dense", 100, 0), peer("top-k", "topk-ef", 0.1, 2)]
+FIGURE_3B = (
+    "batch=80 dimension=1024 epoch-step-size=0.257 epoch-steps=15 epochs=10 error-feedback=true percent=1 rows=10000 "
+    "step-decay=5.7 task=synthetic"
+)
+PEERS = [
+    peer("dense", "dense", 100, 0),
+    peer("top-k", "topk-ef", 0.1, 2),
+    Peer(Work("figure-3b-optimised", FIGURE_3B, "loss", 0.05), run_regression),
+]

@@ -6,6 +6,7 @@ mod contest;
 mod convnet;
 mod demo;
 mod exact;
+mod figures;
 mod logistic;
 mod naive_sgd;
 mod networks;

@@ -1,4 +1,4 @@
-//! The experiments on ridge regression: `ball`, `level` and `regression-withheld`.
+//! The experiments on ridge regression: `ball`, `corollary-1`, `level` and `regression-withheld`.
 
 use std::f64::consts::E;
 
@@ -95,7 +95,7 @@ impl Ridge {
 }
 
 #[test]
-fn ball_counts_the_steps_to_the_target_distance() {
+fn balls_and_the_steps_to_reach_them_follow_from_the_problem() {
     let rng = &mut stream("instance", "");
     let n = 7 + uniform_below(rng, 7) as usize;
     let problem = Ridge::draw([16 * n, n], 0.3, 0.05, rng);
@@ -110,15 +110,21 @@ fn ball_counts_the_steps_to_the_target_distance() {
     let moment = problem.second_moment(&start, &shards);
 
     let cells = cells();
-    for (rule, precision) in [("dense", 2), ("dense", 9), ("dense", 40), ("bound", 2)] {
+    // The paper's C′ = 2(n/K)·γ(1 + γ) at ξ = 0 (Section 4).
+    let half = n.div_ceil(2) as f64 / n as f64;
+    let gamma = (1.0 - half).sqrt();
+    let radius = moment.sqrt() * 2.0 * gamma * (1.0 + gamma) / half / c;
+    let metrics = cells.run(
+        "corollary-1",
+        "smallest=7 largest=13 nodes=3 percent=50",
+        &[],
+    );
+    metrics.assert("radius", radius / 3.0);
+
+    for precision in [2, 9, 40] {
         for (kept, k) in [("one", 1), ("quarter", (n + 2) / 4)] {
             let epsilon = 1.0 / f64::from(precision);
-            let gamma = (1.0 - k as f64 / n as f64).sqrt();
-            let kappa = 2.0 * epsilon.sqrt() * 1.05 * (1.5 * moment).sqrt() * gamma / (1.0 - gamma);
-            let alpha = match rule {
-                "dense" => c * epsilon / moment,
-                _ => c * epsilon / (1.5 * moment + kappa),
-            };
+            let alpha = c * epsilon / moment;
             let budget = 2.0 * libm::log(E * 9.0 / epsilon) / (alpha * c);
 
             // Without error feedback, random-k needs most of the budget, or more.
@@ -126,20 +132,16 @@ fn ball_counts_the_steps_to_the_target_distance() {
                 let mut sgd = Sgd::new(&start, &shards, method, k);
                 let steps = (1..=budget.ceil() as u32).find(|_| {
                     sgd.step(alpha, &mut |v, rows| problem.gradient(v, rows));
-                    let point = if rule == "dense" { &sgd.v } else { &sgd.x };
-                    distance(point, &minimiser) <= epsilon.sqrt()
+                    distance(&sgd.v, &minimiser) <= epsilon.sqrt()
                 });
                 assert!(steps.is_some() || method == "randk-noef");
 
                 let axes = format!(
                     "smallest=7 largest=13 nodes=3 method={method} kept={kept} \
-                     precision={precision} rule={rule}"
+                     precision={precision} rule=dense"
                 );
-                for runner in ["ball", "plain-ball"] {
-                    cells
-                        .run(runner, &axes, &[])
-                        .assert("steps", steps.map_or(f64::INFINITY, f64::from));
-                }
+                let metrics = cells.run("plain-ball", &axes, &[]);
+                metrics.assert("steps", steps.map_or(f64::INFINITY, f64::from));
             }
         }
     }

@@ -8,7 +8,7 @@ use super::vector::{add, deviation, dot, gaussian, mean, normalise};
 use super::{cells, first_rows, stream};
 
 /// Standardises the 30 features, appends `intercept`, and scales the rows to unit length.
-fn cancer_problem(table: &[Vec<f64>], intercept: &[f64]) -> Logistic {
+pub(super) fn cancer_problem(table: &[Vec<f64>], intercept: &[f64]) -> Logistic {
     let mut rows = vec![Vec::new(); table.len()];
     for j in 0..30 {
         let column: Vec<f64> = table.iter().map(|row| row[j]).collect();
@@ -38,7 +38,7 @@ fn random_problem() -> Logistic {
 }
 
 /// Returns the gradient with the penalty 0.01 Σ x²/(1 + x²).
-fn nonconvex_gradient(problem: &Logistic, x: &[f64], rows: &[u32]) -> Vec<f64> {
+pub(super) fn nonconvex_gradient(problem: &Logistic, x: &[f64], rows: &[u32]) -> Vec<f64> {
     let penalty: Vec<f64> = x
         .iter()
         .map(|x| 2.0 * x / libm::pow(1.0 + x * x, 2.0))

@@ -69,7 +69,7 @@ pub(super) fn many_papers(
                 _ => statements::brief(paper, &answer),
             });
             if !verbose {
-                lines.extend(claims_to_repair(paper, &paper.results(), shown));
+                lines.extend(claims_to_repair(paper, shown));
             }
         }
     }

@@ -3,7 +3,6 @@
 
 use std::marker::PhantomData;
 
-use faer::Mat;
 use harness_cell::ranges::BoundedInt;
 use harness_cell::{CellContext, CellError, CellResult, Experiment, Outcome, Setup, Shared};
 use serde::Deserialize;
@@ -11,7 +10,7 @@ use serde::Deserialize;
 use crate::experiments::lower_bounds::{Delay, Horizon, Theorem, path};
 use crate::experiments::reaching::Nodes;
 use crate::extremes::max_or_nan;
-use crate::method::adapter::{PlainConference, PlainMspd, solutions};
+use crate::method::adapter::{Estimates, PlainConference, PlainMspd, solutions};
 use crate::method::conference::Parameters;
 use crate::method::{Graph, Iterates};
 use crate::problems::LocalFunctions;
@@ -121,7 +120,7 @@ impl<P: Target, S: Shared<Made = (Graph, P)>> Experiment for Guarantee<S> {
 
 /// Records the errors of a run with M = `inner`. `bound(t)` bounds the error after t outer iterations.
 fn record_errors(
-    rounds: impl Iterator<Item = Mat<f64>>,
+    rounds: impl Iterator<Item = Estimates>,
     inner: f64,
     bound: impl Fn(f64) -> f64,
     problem: &impl Target,

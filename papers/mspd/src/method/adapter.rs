@@ -7,6 +7,9 @@ use crate::method::plain::{self, Schedule};
 use crate::method::{Graph, Iterates};
 use crate::problems::LocalFunctions;
 
+/// The nodes' estimates after an outer iteration, with one row per node.
+pub(crate) type Estimates = Mat<f64>;
+
 /// The plain form of the journal's MSPD on one problem.
 pub(crate) struct PlainMspd<'a, F> {
     functions: &'a F,
@@ -26,7 +29,7 @@ impl<'a, F: LocalFunctions> PlainMspd<'a, F> {
     }
 
     /// Yields X after each round.
-    pub(crate) fn rounds(&self) -> impl Iterator<Item = Mat<f64>> {
+    pub(crate) fn rounds(&self) -> impl Iterator<Item = Estimates> {
         // With a trait object, faer's operations are compiled once for all problems.
         let f = self.functions;
         let g: Subgradients<'a> = Box::new(move |x| subgradients(f, x));
@@ -57,8 +60,8 @@ impl<'a, F: LocalFunctions> PlainConference<'a, F> {
         }
     }
 
-    /// Yields Θ after each outer iteration, with one row per node.
-    pub(crate) fn rounds(&self) -> impl Iterator<Item = Mat<f64>> {
+    /// Yields Θ after each outer iteration.
+    pub(crate) fn rounds(&self) -> impl Iterator<Item = Estimates> {
         let f = self.functions;
         let g: Subgradients<'a> = Box::new(move |theta| column_subgradients(f, theta));
         conference::iterates(&self.gossip, g, f.dimension(), self.radius, self.parameters)
@@ -68,7 +71,7 @@ impl<'a, F: LocalFunctions> PlainConference<'a, F> {
 
 /// Yields the solution after each round, and records X in `iterates`.
 pub(crate) fn solutions(
-    rounds: impl Iterator<Item = Mat<f64>>,
+    rounds: impl Iterator<Item = Estimates>,
     iterates: &mut Iterates,
 ) -> impl Iterator<Item = Vec<f64>> {
     let dimension = iterates.dimension;

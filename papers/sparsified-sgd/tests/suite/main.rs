@@ -62,7 +62,7 @@ fn what_two_axes_make_impossible_is_refused() {
             "256",
             "256 nodes exceed the number of rows (16 × 8), which grows with the dimension",
         ),
-        ("ball", "smallest", "9", "9 exceeds `largest` (8)"),
+        ("corollary-1", "smallest", "33", "33 exceeds `largest` (32)"),
         (
             "text-methods",
             "terms",

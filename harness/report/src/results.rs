@@ -219,6 +219,24 @@ pub struct Results<'a> {
     pub source_files: BTreeMap<String, String>,
 }
 
+impl Report {
+    /// Computes the measurements, figures and tables of completed runs. See [`Context::is_changed_grid`].
+    pub fn measure(
+        manifest: &Manifest,
+        kind: &dyn ReportKind,
+        checks: &[Check],
+        size: Size,
+        runs: &RunTable,
+        is_changed_grid: bool,
+    ) -> Self {
+        let mut measurements = claims::measure(manifest, checks, size, runs);
+        if is_changed_grid {
+            claims::excuse_changed_grid(manifest, &mut measurements);
+        }
+        collect(manifest, kind, size, runs, measurements)
+    }
+}
+
 impl<'a> Results<'a> {
     /// Computes the measurements from completed runs and evaluates the claims.
     pub fn measure(
@@ -229,11 +247,7 @@ impl<'a> Results<'a> {
         runs: &RunTable,
         context: &Context,
     ) -> Self {
-        let mut measurements = claims::measure(manifest, checks, size, runs);
-        if context.is_changed_grid {
-            claims::excuse_changed_grid(manifest, &mut measurements);
-        }
-        let report = collect(manifest, kind, size, runs, measurements);
+        let report = Report::measure(manifest, kind, checks, size, runs, context.is_changed_grid);
         Self::judge(manifest, kind, size, report, context)
     }
 

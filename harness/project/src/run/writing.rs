@@ -101,63 +101,43 @@ impl ReportWriter<'_> {
             paper, manifest, ..
         } = self.selected;
 
-        let context = Context {
-            is_changed_grid: self.selected.is_changed,
-            ..Context::from(&self.selected.evidence)
-        };
+        let project = destination.project;
         let size = destination.request.size;
-        let mut results = destination
-            .project
-            .measure(paper, manifest, size, runs, &context);
-        let private = redact(destination.project, manifest, folder, &mut results.report).names;
+        let kind = project.report_kind(manifest);
+        let is_changed = self.selected.is_changed;
+        let mut report = Report::measure(manifest, kind, paper.checks, size, runs, is_changed);
+        let private = redact(project, manifest, folder, &mut report).names;
         if !private.is_empty() {
             let names = listed(private.iter().map(|name| code(name)), MAX_NAMES, ", ");
-            destination.project.notice(&format!(
+            project.notice(&format!(
                 "the report's notes and errors omit these private paths: {names}"
             ));
-            results =
-                self.destination
-                    .project
-                    .judge(manifest, results.size, results.report, &context);
         }
+
+        let mut context = self.context(&report)?;
+        let mut results = project.judge(manifest, size, report, &context);
         destination.keep_named(paper.slug, &results)?;
 
-        // With native arithmetic, an equivalent report from another processor keeps its numbers.
+        // With native arithmetic, an equivalent report from another processor keeps its numbers, and so its evidence.
         let mut is_kept = false;
         if role == Role::Own
-            && let Some(kept) = native::equivalent_report(
-                destination.project,
-                manifest,
-                &results,
-                runs,
-                folder,
-                &context,
-            )
+            && let Some(kept) =
+                native::equivalent_report(project, manifest, &results, runs, folder, &context)
         {
-            results = kept;
+            context = self.context(&kept.report)?;
+            results = project.judge(manifest, size, kept.report, &context);
             is_kept = true;
         }
-
-        // The full context depends on the measurements, so the claims are judged again.
-        let context = self.context(&results.report)?;
-        let mut results =
-            self.destination
-                .project
-                .judge(manifest, results.size, results.report, &context);
-        results.source_files = destination.project.source_files(manifest);
+        results.source_files = project.source_files(manifest);
 
         let (answer, reference) = if let Some(variant) = destination.variants.get(paper.slug) {
             self.write_variant(variant, &mut results)?
         } else {
             let seeds = context.other_seeds.as_deref();
-            let rendered = results.render(
-                self.destination.project.report_kind(manifest),
-                &self.origin(),
-                seeds,
-            )?;
+            let rendered = results.render(kind, &self.origin(), seeds)?;
             let files = with_digests(&results.report, rendered)?;
             if role == Role::Own {
-                retired::record(destination.project, paper.slug, &results.evidence)?;
+                retired::record(project, paper.slug, &results.evidence)?;
             }
             digests::write(&results.report, &files, folder)?;
             (Vec::new(), None)
@@ -172,11 +152,7 @@ impl ReportWriter<'_> {
         }
 
         // By now the texts are redacted, and a variant's report has its sweeps.
-        let tables = results.write_frames(
-            self.destination.project.report_kind(manifest),
-            runs,
-            &self.tables_folder(),
-        );
+        let tables = results.write_frames(kind, runs, &self.tables_folder());
         Ok(WrittenReport {
             folder: folder.to_owned(),
             role,

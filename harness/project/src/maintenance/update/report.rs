@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use anyhow::{Result, bail};
 use harness_core::{Outcome, Run, RunTable, Size};
-use harness_report::{Context, Provenance, Report};
+use harness_report::{Provenance, Report};
 use harness_scheduler::{Engine, Plan};
 
 use super::committed::CommittedReport;
@@ -205,8 +205,17 @@ impl ReportUpdate {
         let LoadedPaper {
             paper, manifest, ..
         } = &self.paper;
-        let partial = project.measure(paper, manifest, self.size, runs, &Context::default());
-        self.reuse.complete(manifest, partial.report)
+        let kind = project.report_kind(manifest);
+        let is_changed_grid = false;
+        let partial = Report::measure(
+            manifest,
+            kind,
+            paper.checks,
+            self.size,
+            runs,
+            is_changed_grid,
+        );
+        self.reuse.complete(manifest, partial)
     }
 
     /// Writes the data of the quick report and its record, and returns its number of cells.

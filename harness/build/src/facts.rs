@@ -6,10 +6,8 @@ use std::path::{Path, PathBuf};
 use crate::error::{BuildError, path_error};
 use crate::inputs::Inputs;
 use crate::metadata::{Metadata, Package};
-use crate::sources::{Sources, folder_digest, reexports, sources};
+use crate::sources::{Sources, folder_digest, sources};
 
-/// The crate that evaluates claims. It enters a cache key only if an experiment uses it.
-const CORE_CRATE: &str = "harness-core";
 /// The crate on which every cell depends.
 const CELL_CRATE: &str = "harness-cell";
 /// The crate and directory of the dataset readers.
@@ -128,8 +126,6 @@ struct FactsBuilder<'a> {
     covered: BTreeSet<PathBuf>,
     /// The digest of the dataset readers.
     readers: String,
-    /// The names that `harness-core` merely re-exports for experiments.
-    reexports: BTreeSet<String>,
 }
 
 impl<'a> FactsBuilder<'a> {
@@ -141,15 +137,8 @@ impl<'a> FactsBuilder<'a> {
             watched: vec![root.join("Cargo.toml"), root.join("Cargo.lock")],
             covered: BTreeSet::new(),
             readers: String::new(),
-            reexports: BTreeSet::new(),
         };
 
-        if let Some(core) = metadata.find(|package| package.name == CORE_CRATE) {
-            builder.reexports = reexports(core, &CELL_CRATE.replace('-', "_"))?;
-            builder
-                .watched
-                .extend(core.root_file("lib").map(Path::to_owned));
-        }
         if let Some(scheduler) = metadata.find(|package| package.name == READERS_CRATE) {
             let folder = scheduler.folder().join(READERS_FOLDER);
             let (digest, files) = folder_digest(scheduler.folder(), &folder)?;
@@ -220,11 +209,11 @@ impl<'a> FactsBuilder<'a> {
                 continue;
             }
 
-            let evaluates_claims = !package.is_local() || self.sources(package)?.evaluates_claims;
+            if package.is_local() {
+                self.read_sources(package)?;
+            }
             for (_, dependency) in self.metadata.dependencies(package) {
-                if dependency.name != FILES_CRATE
-                    && (dependency.name != CORE_CRATE || evaluates_claims)
-                {
+                if dependency.name != FILES_CRATE {
                     pending.push(dependency);
                 }
             }
@@ -232,19 +221,14 @@ impl<'a> FactsBuilder<'a> {
         Ok(visited)
     }
 
-    fn sources(&mut self, package: &'a Package) -> Result<&Sources, BuildError> {
+    fn read_sources(&mut self, package: &'a Package) -> Result<(), BuildError> {
         if !self.cache.contains_key(&*package.name) {
-            let dependencies = self.metadata.dependencies(package);
-            let core = dependencies
-                .iter()
-                .find(|(_, other)| other.name == CORE_CRATE)
-                .map(|(edge, _)| (edge.name.as_str(), &self.reexports));
-            let computed = sources(package, core)?;
+            let computed = sources(package)?;
             self.watched.extend(computed.watched.iter().cloned());
             self.covered.extend(computed.files.iter().cloned());
             self.cache.insert(&package.name, computed);
         }
-        Ok(&self.cache[&*package.name])
+        Ok(())
     }
 }
 

@@ -1,65 +1,8 @@
 //! Detects code that only evaluates claims and can therefore be excluded from cache keys.
 
-use std::collections::BTreeSet;
-
 use proc_macro2::TokenTree;
 
 use crate::code::{count, is_ident, is_path_separator, is_punct, tokens_of, visit_token_lists};
-
-/// Returns the names that `harness-core` re-exports for experiments: the items from the `cell`
-/// crate and the types with which a paper registers.
-pub(crate) fn reexported_names(lib: &[TokenTree], cell: &str) -> BTreeSet<String> {
-    let mut names = BTreeSet::from(["paper".to_owned()]);
-    for statement in lib.split(|tree| is_punct(tree, ';')) {
-        let index = statement.iter().position(|tree| is_ident(tree, "use"));
-        let Some([TokenTree::Ident(from), path @ ..]) = index.map(|index| &statement[index + 1..])
-        else {
-            continue;
-        };
-        if is_path_separator(path) && (*from == cell || names.contains(&from.to_string())) {
-            names.extend(entries(&path[2..]));
-        }
-    }
-    names
-}
-
-/// Returns the first segment of each path in `{a, b::c}` or `a::b`.
-fn entries(path: &[TokenTree]) -> Vec<String> {
-    match path.first() {
-        Some(TokenTree::Group(group)) => tokens_of(group)
-            .split(|tree| is_punct(tree, ','))
-            .filter_map(|entry| entry.first())
-            .map(ToString::to_string)
-            .collect(),
-        Some(first) => vec![first.to_string()],
-        None => vec![String::new()],
-    }
-}
-
-/// Returns whether the tokens use an item of `harness-core`, imported as `core`, that is not in
-/// `reexports`.
-pub(crate) fn uses_claim_evaluation(
-    trees: &[TokenTree],
-    core: &str,
-    reexports: &BTreeSet<String>,
-) -> bool {
-    let mut is_used = false;
-    let visited = visit_token_lists(trees, &mut |list| {
-        for (index, tree) in list.iter().enumerate() {
-            if !is_ident(tree, core) {
-                continue;
-            }
-            let after = &list[index + 1..];
-            let is_reexport = is_path_separator(after)
-                && entries(&after[2..])
-                    .iter()
-                    .all(|name| reexports.contains(name));
-            is_used |= !is_reexport;
-        }
-        Ok(())
-    });
-    is_used || visited.is_err()
-}
 
 /// Returns the modules that `lib.rs` names in the `checks` field of its `Paper`. Each comes with
 /// the number of occurrences of its name that this use and its declaration account for.

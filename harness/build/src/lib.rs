@@ -13,8 +13,7 @@
 //! versions. The build then prints a warning, and the program does not reuse results of other
 //! builds.
 //!
-//! Comments, documentation, tests, benchmarks, `harness-core` (which evaluates claims) and a
-//! paper's own statistics module are excluded.
+//! Comments, documentation, tests, benchmarks and a paper's own statistics module are excluded.
 
 mod cargo;
 mod code;

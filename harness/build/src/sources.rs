@@ -7,9 +7,7 @@ use std::path::{Path, PathBuf};
 use crate::code::{self, TokenisedFile, count};
 use crate::error::{BuildError, path_error};
 use crate::included::included;
-use crate::judging::{
-    reexported_names, statistics_modules, uses_claim_evaluation, uses_own_module,
-};
+use crate::judging::{statistics_modules, uses_own_module};
 use crate::metadata::Package;
 
 /// Files that may be included but do not affect cells: they are documentation, or are read again at
@@ -38,16 +36,10 @@ pub(crate) struct Sources {
     pub(crate) files: Vec<PathBuf>,
     /// The modules excluded because they only evaluate claims.
     pub(crate) left_out: Vec<String>,
-    /// Whether the remaining code uses the claim evaluation in `harness-core`.
-    pub(crate) evaluates_claims: bool,
 }
 
-/// Reads a crate. If it depends on `harness-core`, `core` holds the name under which it imports
-/// that crate, and the items that are mere re-exports.
-pub(crate) fn sources(
-    package: &Package,
-    core: Option<(&str, &BTreeSet<String>)>,
-) -> Result<Sources, BuildError> {
+/// Reads a crate.
+pub(crate) fn sources(package: &Package) -> Result<Sources, BuildError> {
     let folder = package.folder();
     let root_file = CRATE_TYPES
         .iter()
@@ -70,27 +62,12 @@ pub(crate) fn sources(
     let left_out = files.remove_statistics(root_file);
     watched.extend(files.add_included(folder)?);
 
-    let evaluates_claims = core.is_some_and(|(name, reexports)| {
-        files
-            .0
-            .values()
-            .filter_map(File::code)
-            .any(|code| uses_claim_evaluation(&code.tokens, name, reexports))
-    });
     Ok(Sources {
         digest: files.digest(folder),
         watched,
         files: files.0.into_keys().collect(),
         left_out,
-        evaluates_claims,
     })
-}
-
-/// Returns the names that `harness-core` re-exports for experiments.
-pub(crate) fn reexports(core: &Package, cell: &str) -> Result<BTreeSet<String>, BuildError> {
-    let lib = core.root_file("lib").map(File::read).transpose()?;
-    let code = lib.as_ref().and_then(File::code);
-    Ok(code.map_or_else(BTreeSet::new, |code| reexported_names(&code.tokens, cell)))
 }
 
 /// Returns the digest of a directory's sources, with paths relative to `base`, and the files that it covers.

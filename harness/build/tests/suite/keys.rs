@@ -63,13 +63,13 @@ fn workspace() -> Workspace {
             &["harness/core"],
             "unrelated = \"=1.0.0\"\n",
         ),
-        ("kits/nets", &["harness/core"], "middle = \"1\"\n"),
+        ("kits/nets", &["harness/cell"], "middle = \"1\"\n"),
         (
             "papers/alpha",
-            &["harness/core", "harness/numerics", "kits/nets"],
+            &["harness/cell", "harness/numerics", "kits/nets"],
             "left = \"1\"\n",
         ),
-        ("papers/beta", &["harness/core"], "right = \"=1.0.0\"\n"),
+        ("papers/beta", &["harness/cell"], "right = \"=1.0.0\"\n"),
         (
             "reproduce",
             &[
@@ -97,11 +97,7 @@ fn workspace() -> Workspace {
             "/// One.\npub fn one() -> u32 {\n    1\n}\n",
         );
     }
-    tree.write(
-        "harness/core/src/lib.rs",
-        "pub mod claims;\nmod paper;\npub use harness_cell::{experiment, running};\n\
-         pub use experiment::{CellResult, Runner};\npub use paper::Paper;\npub use running::CellContext;\n",
-    );
+    tree.write("harness/core/src/lib.rs", "pub mod claims;\n");
     tree.write(
         "harness/core/src/claims.rs",
         "pub fn judge() -> &'static str { \"holds\" }",
@@ -112,17 +108,17 @@ fn workspace() -> Workspace {
     }
     tree.write(
         "papers/alpha/src/lib.rs",
-        "mod rates;\nmod statistics;\nuse harness_core::{Paper, Runner};\n\
+        "mod rates;\nmod statistics;\nuse harness_cell::{Paper, Runner};\n\
          pub static PAPER: Paper = Paper {\n    manifest: include_str!(\"../paper.toml\"),\n    \
          checks: statistics::ALL,\n};\n",
     );
     tree.write(
         "papers/alpha/src/rates.rs",
-        "use harness_core::{CellResult, CellContext};\nconst TABLE: &str = include_str!(\"../data/table.csv\");\n",
+        "use harness_cell::{CellResult, CellContext};\nconst TABLE: &str = include_str!(\"../data/table.csv\");\n",
     );
     tree.write(
         "papers/alpha/src/statistics.rs",
-        "use harness_core::claims::CheckView;\npub const ALL: &[u32] = &[];\n",
+        "use harness_cell::CheckView;\npub const ALL: &[u32] = &[];\n",
     );
     tree.write("papers/alpha/data/table.csv", "1,2\n");
     tree.lock();
@@ -160,7 +156,7 @@ fn unrelated_edits_change_no_key() {
             "papers/gamma/Cargo.toml",
             &package(
                 "gamma",
-                "harness-core = { path = \"../../harness/core\" }\nleft = \"1\"\n",
+                "harness-cell = { path = \"../../harness/cell\" }\nleft = \"1\"\n",
             ),
         );
         tree.write("papers/gamma/src/lib.rs", "pub fn two() {}");
@@ -265,37 +261,16 @@ fn editing_a_dependency_changes_the_keys_of_its_users() {
 }
 
 #[test]
-fn keys_include_core_if_experiments_use_it() {
-    let uses = |tree: &Workspace| {
-        tree.append(
-            "papers/beta/src/lib.rs",
-            "use harness_core::statistics::slope;\n",
-        );
-    };
-    assert_eq!(
-        affected_by(uses),
-        ["beta sources", "beta shared", "beta packages"]
-    );
+fn keys_include_core_if_a_paper_depends_on_it() {
     let tree = workspace();
-    uses(&tree);
+    tree.append(
+        "papers/beta/Cargo.toml",
+        "harness-core = { path = \"../../harness/core\" }\n",
+    );
     let before = tree.facts();
     assert_eq!(before.papers[1].reached, ["harness-cell", "harness-core"]);
     tree.edit("harness/core/src/claims.rs", "holds", "is true");
     assert_eq!(moved(&before, &tree.facts()), ["beta shared"]);
-
-    let tree = workspace();
-    tree.edit(
-        "harness/core/src/lib.rs",
-        "{experiment,",
-        "{data, experiment,",
-    );
-    tree.append("papers/beta/src/lib.rs", "use harness_core::data::Table;\n");
-    let reached = &tree.facts().papers[1].reached;
-    assert_eq!(
-        *reached,
-        ["harness-cell"],
-        "a re-export does not add `harness-core` to the key"
-    );
 }
 
 #[test]

@@ -172,16 +172,17 @@ impl UpdatePlan {
     }
 }
 
-/// Says how long some plans take, as in `about 3 min`. It starts with `at least` if some cells have never run.
+/// Says how long some plans take, as in `about 3 min`. The cells of a new experiment have no estimate.
 pub fn total_time(plans: &[UpdatePlan]) -> String {
-    let estimates = plans
-        .iter()
-        .flat_map(|plan| &plan.runs)
-        .map(|run| run.estimate);
-    let is_partial = estimates.clone().any(|estimate| estimate.unknown > 0);
-    let bound = if is_partial { "at least" } else { "about" };
-    let time = estimates.map(|estimate| estimate.wall).sum();
-    format!("{bound} {}", approximate_time(time))
+    let runs = || plans.iter().flat_map(|plan| &plan.runs);
+    let time = approximate_time(runs().map(|run| run.estimate.wall).sum());
+    if runs().all(|run| run.estimate.unknown == 0) {
+        format!("about {time}")
+    } else if runs().all(|run| run.estimate.unknown >= run.cells) {
+        "an unknown time, since these cells have never run".to_owned()
+    } else {
+        format!("at least {time}, since some cells have never run")
+    }
 }
 
 /// Lists the long runs with one estimate.

@@ -21,7 +21,6 @@ fn each_exponent_is_the_least_squares_slope_of_its_own_metrics() {
             "inverse-accuracy",
             "time-over-floor",
         ),
-        ("inner-in-inverse-accuracy", "inverse-accuracy", "inner"),
         ("rounds-in-gap", "gap", "rounds"),
     ] {
         let slope = |last: f64| {

@@ -39,9 +39,10 @@ fn figure_2_with_and_without_momentum() {
         let (mut w, mut average, mut path) = (vec![0.0; 2], vec![0.0; 2], Vec::new());
         for t in 1..=9 {
             for batch in sampler.next_epoch().chunks(4) {
-                let direction = add(&epoch(&set, Loss::Logistic, 1.0, 4, batch, &w), -1.0, &w);
-                average = add(&direction, momentum, &add(&average, -1.0, &direction));
-                w = add(&w, s * libm::pow(f64::from(t), power), &average);
+                let s = s * libm::pow(f64::from(t), power);
+                let step = add(&epoch(&set, Loss::Logistic, s, 4, batch, &w), -1.0, &w);
+                average = add(&step, momentum, &add(&average, -1.0, &step));
+                w = add(&w, 1.0, &average);
             }
             path.push(w.clone());
         }

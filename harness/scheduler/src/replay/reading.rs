@@ -75,6 +75,7 @@ pub(super) struct Stretch {
 
 /// Attributes the stretches of a replay.
 #[derive(Default)]
+#[expect(clippy::struct_excessive_bools, reason = "independent states")]
 pub(super) struct Ledger {
     reading: Reading,
     /// The time that an empty mark takes.

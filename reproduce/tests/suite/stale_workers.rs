@@ -46,7 +46,7 @@ const CHANGED: &str = "have since changed";
 const CLOCK: &str = "time.time()";
 const VARIABLE: &str = "float(os.environ['NOISE'])";
 /// A copy of all variables does not show which of them matter.
-const UNTRACKED: &str = "float(dict(os.environ)['NOISE'])";
+const UNTRACKED: &str = "float(dict(os.environ)['noise'.upper()])";
 
 #[test]
 #[ignore = "needs Python"]
@@ -134,6 +134,10 @@ fn a_worker_that_cannot_be_checked_runs_again_after_a_change_outside_its_folder(
         ("__import__('helper').SHIFT", "helper.py"),
         (compiled, "table"),
         ("len(os.listdir('../packages'))", "added"),
+        (
+            "__import__('ctypes').CDLL(None).access(f'../packages/{method}.on'.encode(), 0)",
+            "mine.on",
+        ),
         ("os.path.exists('../packages/switch')", "switch"),
     ] {
         let folder = paper(&format!("{CLOCK} + {expression}"));
@@ -198,11 +202,23 @@ fn only_results_that_were_all_repeated_are_called_identical() {
     let folder = paper("1");
     folder.succeed(&["run"]);
     assert!(folder.succeed(&["run"]).contains("Identical results"));
-    let printed = folder.succeed(&["run", "--allow-mixed"]).replace('\n', " ");
+
+    let noisy = paper(CLOCK);
+    noisy.succeed(&["run"]);
+    let printed = noisy.succeed(&["run"]).replace('\n', " ");
     assert!(
-        printed.contains("from the cache and 0 of those checked"),
+        printed.contains("No change") && printed.contains("of those checked"),
         "{printed}"
     );
+}
+
+#[test]
+#[ignore = "needs Linux and Python"]
+fn a_childs_output_in_the_workers_folder_reruns_nothing() {
+    let folder =
+        paper("os.system(f'echo {start} >out' + '.txt$EMPTY') + int(open('out.txt').read())");
+    let ran = [(); 2].map(|()| run(&folder, "", &["--jobs", "1"]).0);
+    assert_eq!(ran, [Some(12), Some(0)]);
 }
 
 #[test]

@@ -14,6 +14,7 @@ import os
 import sys
 from _thread import get_ident
 from importlib.machinery import SourceFileLoader
+from itertools import islice, takewhile
 from stat import S_ISDIR, S_ISLNK, S_ISREG
 
 # Importing `typing` would take longer than everything else here.
@@ -38,11 +39,13 @@ CACHE_MODULES = ["huggingface_hub.file_download", "huggingface_hub._snapshot_dow
 CACHE_MODULES += ["transformers.dynamic_module_utils", "torch.hub", "torch._inductor.", "matplotlib.font_manager"]
 # The modules whose function writes to its second argument from compiled code.
 SAVERS = {"torch.serialization": "save", "torch.jit._serialization": "save", "safetensors.torch": "save_file"}
-TRACED_MODULES = {"shutil", "subprocess", "sqlite3.dbapi2"}
+TRACED_MODULES = {"shutil", "subprocess", "sqlite3.dbapi2", "ctypes"}
 OWN, STANDARD, PACKAGE = range(3)
 READING_MODES = ("r", "rb", "rt")
 # The starts of the names of functions that probably write to the path that they get.
 SAVING = ("write", "save", "sink", "dump", "export", "to_")
+# The same for those that read all files of a folder that they get.
+LOADING = ("read", "scan", "load")
 # The most that a process copies of the files that it passes to a package, unless the package saves them.
 MAX_KEPT_FILES, MAX_KEPT_BYTES = 100, 256 << 20
 raw_stat, raw_fspath, raw_open_descriptor = os.stat, os.fspath, os.open
@@ -130,6 +133,14 @@ def texts_of(frame: "Any") -> "list[str]":
     return [str(value) for value in values if type(value) is str or type(value).__name__ == "PosixPath"]
 
 
+def mode_of(frame: "Any") -> str:
+    """Returns the argument `mode` of a function's frame, also behind two stars; an empty text if it has none."""
+    variables = frame.f_locals if frame else {}
+    keywords = variables.get("kwargs")
+    mode = variables.get("mode") or (keywords.get("mode") if type(keywords) is dict else "")
+    return mode if type(mode) is str and len(mode) <= 3 else ""
+
+
 def folders(paths: "list[str]") -> "tuple[str, ...]":
     """Returns the prefixes of these paths and of everything below them."""
     return tuple(os.path.join(os.path.realpath(path), "") for path in paths)
@@ -165,7 +176,9 @@ class Observer:
         # The real path of each folder whose files `read` reports without further ado.
         self.plain_folders: dict[str, str] = {}
         self.kept_files = self.kept_bytes = 0
+        # The files that earlier runs have made, and those that they have changed, once they are needed.
         self.earlier_made: set[str] | None = None
+        self.left: set[str] | None = None
         # The paths that any run has made, and the length of the log that they come from.
         self.all_made: set[str] = set()
         self.log_length = 0
@@ -323,7 +336,7 @@ class Observer:
                 reported.add(path)
         return True
 
-    def read(self, name: "Any", kind: str = "data") -> None:
+    def read(self, name: "Any", kind: str = "data", is_asked_for: bool = False) -> None:
         """Reports a file that was read outside the copies, where access times do not show it."""
         name = as_path(name)
         if is_installed(name):
@@ -347,7 +360,7 @@ class Observer:
         if path in self.reported.get(kind, ()):
             return
         status = status_of(path)
-        if self.is_background(path) and ("/.git/" in path or not self.is_named(path)):
+        if self.is_background(path) and ("/.git/" in path or not (is_asked_for or self.is_named(path))):
             self.report("hint", path)
         elif status and S_ISREG(status.st_mode):
             self.report(kind, path, f"{status.st_size} bytes at {status.st_mtime_ns}")
@@ -441,13 +454,23 @@ class Observer:
         if not is_own and name not in texts:
             return
 
+        # Later arguments are often caches or folders of logs.
+        is_first = texts[:1] == [name]
         name = os.path.expanduser(name)
         status = status_of(name)
-        is_saved = "w" in texts or any(frame.f_code.co_name.startswith(SAVING) for frame in self.callers())
+        mode = mode_of(called)
+        is_saved = mode[:1] == "w" or any(frame.f_code.co_name.startswith(SAVING) for frame in self.callers())
         if status and S_ISREG(status.st_mode):
-            self.expose(name, is_read=not is_saved, is_written=is_saved or "a" in texts or "r+" in texts)
+            self.expose(name, is_read=not is_saved, is_written=is_saved or mode[:1] == "a" or "+" in mode)
         elif status:
-            return
+            if is_saved:
+                self.expose_folder(name, is_read=False)
+            elif (
+                is_first
+                and any(it.f_code.co_name.startswith(LOADING) for it in self.callers())
+                and not self.is_wide(name)
+            ):
+                self.expand(name + "/**")
         elif any(wildcard in name for wildcard in "*?["):
             self.expand(name)
         elif is_saved:
@@ -471,10 +494,39 @@ class Observer:
             return
         if is_written:
             self.report("writable" if is_read else "saved", path)
-        if status.st_size and not (path + "/").startswith(self.shared) and self.is_users(path, status):
-            self.kept_files, self.kept_bytes = self.kept_files + 1, self.kept_bytes + status.st_size
-            if not is_read or (self.kept_files <= MAX_KEPT_FILES and self.kept_bytes <= MAX_KEPT_BYTES):
-                self.keep(path, status)
+        self.protect(path, status, is_limited=is_read)
+
+    def is_wide(self, folder: str) -> bool:
+        """Returns whether many other programs use a folder too, or the tracker ignores it."""
+        real = self.real_folder(folder)
+        return not real or real.startswith(self.store) or any(it.startswith(real) for it in (self.root, *self.system))
+
+    def expose_folder(self, folder: str, is_read: bool) -> None:
+        """Reports the first files of a folder that compiled code or another program may read or fill."""
+        if self.is_wide(folder) or self.real_folder(folder)[:-1] in self.reported.get("filled", ()):
+            return
+        real = self.real_folder(folder)[:-1]
+        self.report("filled", real)
+        files = (os.path.join(above, name) for above, _, names in os.walk(real) for name in names)
+        for path in islice(files, MAX_KEPT_FILES):
+            status = status_of(path)
+            if is_read:
+                self.expose(path, is_read=True, is_written=True)
+            elif status and not self.is_background(path):
+                self.protect(path, status, is_limited=True)
+
+    def protect(self, path: str, status: os.stat_result, is_limited: bool) -> None:
+        """Keeps the contents of a file if it is the user's, and a study may not overwrite it."""
+        is_data = S_ISREG(status.st_mode) and status.st_size
+        if not is_data or (path + "/").startswith(self.shared) or not self.is_users(path, status):
+            return
+        if self.left is None:
+            self.left = set(read_list("left"))
+        if is_limited and path in self.left:
+            return
+        self.kept_files, self.kept_bytes = self.kept_files + 1, self.kept_bytes + status.st_size
+        if not is_limited or (self.kept_files <= MAX_KEPT_FILES and self.kept_bytes <= MAX_KEPT_BYTES):
+            self.keep(path, status)
 
     def keep(self, path: str, status: os.stat_result) -> None:
         """Copies a file to the study's originals, as `originals.rs` describes."""
@@ -503,25 +555,61 @@ class Observer:
             if glob.has_magic(part):
                 above = "/".join([*parts[: index + (part == "**")], ""]) or "."
                 for folder in glob.glob(above, recursive=True) or [above]:
-                    self.list_folder(folder)
+                    if self.real_folder(folder):
+                        self.report("listed", self.real_folder(folder)[:-1])
         for name in glob.glob(pattern, recursive=True):
-            self.read(name)
+            self.read(name, is_asked_for=True)
 
     def start_program(self, args: "Any", *_: object, **keywords: "Any") -> None:
-        """Reports the files that the command of a child process names."""
-        if keywords.get("cwd") is not None or not self.is_direct():
+        """Reports the files and variables that the command of a child process names."""
+        if not self.is_direct():
             return
-        words = args if type(args) in (list, tuple) else as_path(args).replace(">", " ").replace("<", " ").split()
-        for word in words:
-            name = as_path(word).rpartition("=")[2].strip("'\";")
-            if "/" not in name or name.startswith(("/bin/", "/usr/bin/", *self.tools)):
-                continue
-            status = status_of(name)
-            if status and S_ISREG(status.st_mode):
-                is_program = status.st_mode & 0o100 and "." not in os.path.basename(name)
-                self.read(name) if is_program else self.expose(name, is_read=True, is_written=True)
-            elif not status and is_folder(os.path.dirname(name)):
+        for rest in args.split("$")[1:] if type(args) is str else []:
+            variable = "".join(takewhile(lambda letter: letter.isalnum() or letter == "_", rest.lstrip("{")))
+            if variable[:1].isalpha():
+                self.report("variable", variable)
+
+        text = args if type(args) in (list, tuple) else as_path(args).replace(">", " ").replace("<", " ").split()
+        words = [as_path(word).rpartition("=")[2].strip("'\";") for word in text]
+        # Git reads the whole working tree to describe it.
+        if not words or os.path.basename(words[0]) == "git":
+            return
+        if "/" not in words[0]:
+            programs = (os.path.join(folder, words[0]) for folder in os.get_exec_path())
+            words[0] = next((it for it in programs if status_of(it)), words[0])
+            words = words[1:] if words[0].startswith(self.system) else words
+        for word in filter(None, words):
+            self.pass_on(os.path.join(as_path(keywords.get("cwd") or ""), word), "/" in word)
+
+    def pass_on(self, name: str, is_path: bool) -> None:
+        """Reports what a word in a child's command names, if anything."""
+        if name.startswith(("/bin/", "/sbin/", "/usr/bin/", "/usr/local/bin/", *self.tools)):
+            return
+        status = status_of(name)
+        if not status:
+            if is_path and is_folder(os.path.dirname(name)):
                 self.expect(name)
+        elif S_ISDIR(status.st_mode):
+            self.expose_folder(name, is_read=True)
+        elif S_ISREG(status.st_mode) and status.st_mode & 0o100 and "." not in os.path.basename(name):
+            self.read(name)
+        elif S_ISREG(status.st_mode):
+            self.expose(name, is_read=True, is_written=True)
+
+    def use_directly(self, name: "Any" = None, *_: object, **__: object) -> None:
+        """Reports a library that the project's own code loads, or a file whose size it asks for."""
+        if self.is_direct() and status_of(as_path(name)):
+            self.read(name, "mentioned")
+
+    def keep_hook(self, args: "Any", keywords: "dict[str, Any]") -> None:
+        """Puts the hook back into the variables of a child's Python, if the program has replaced them."""
+        given = keywords.get("env")
+        variables = os.environ if given is None else given
+        folders = variables.get("PYTHONPATH", "")
+        program = as_path(args[0] if type(args) in (list, tuple) and args else args)
+        if HERE not in folders.split(":") and (folders or os.path.basename(program).startswith("python")):
+            own = {"PYTHONPATH": ":".join(filter(None, [HERE, folders])), FIRST: os.environ.get(FIRST, "")}
+            keywords["env"] = {**variables, **own}
 
     def connect(self, database: "Any", *_: object, **__: object) -> None:
         """Handles `sqlite3.connect`, which opens a database for writing even if it is only read."""
@@ -571,13 +659,14 @@ class Observer:
         if status.st_ctime_ns <= self.began or not status_of(self.made):
             return True
 
-        # A file that a run has unpacked has an old time of modification.
+        # A file that a run has unpacked, perhaps into a folder that it has made, has an old time of modification.
         with raw_open(self.made, "rb") as log:
             log.seek(self.log_length)
             entries = log.read().split(b"\0")[:-1]
         self.log_length += sum(len(entry) + 1 for entry in entries)
         self.all_made.update(map(os.fsdecode, entries))
-        return path not in self.all_made
+        parts = path.split("/")
+        return not any("/".join(parts[:end]) in self.all_made for end in range(2, len(parts) + 1))
 
     def open(self, file: "Any", mode: str = "r", *_: object, **__: object) -> None:
         """Handles `open` and `io.FileIO`."""
@@ -622,9 +711,16 @@ class Observer:
             self.report_process("noticed")
 
     def remove(self, *paths: "Any", **keywords: "Any") -> None:
-        """Handles the removal of a file, or a move, which destroys both files."""
+        """Handles the removal of files."""
         for path in filter(None, [*paths, *keywords.values()]):
             self.write(path, follows_link=False)
+
+    def move(self, src: "Any", dst: "Any", **_: object) -> None:
+        """Handles a move, which destroys both files, or all files of a folder."""
+        source, status = self.locate(src), status_of(as_path(src), follows_link=False)
+        if status and S_ISDIR(status.st_mode) and source and not source.startswith(self.store):
+            self.remove_tree(source)
+        self.remove(src, dst)
 
     def remove_tree(self, path: "Any", *_: object, **__: object) -> None:
         """Handles `shutil.rmtree`, which removes files relative to a descriptor."""
@@ -792,6 +888,20 @@ class TracedSystem(Traced):
         return status
 
 
+def trace_children(popen: "Any") -> None:
+    """Wraps the start of a child process."""
+    start = preceded(popen.__init__, observer.start_program)
+
+    def traced(self: object, args: "Any", *arguments: "Any", **keywords: "Any") -> None:
+        # The variables are the eleventh argument.
+        if observer and len(arguments) < 10:
+            observer.handle(observer.keep_hook, (args, keywords))
+        start(self, args, *arguments, **keywords)
+
+    vars(traced)["__wrapped__"] = start
+    popen.__init__ = traced
+
+
 def trace_statuses(subprocess: "Any") -> None:
     """Finds out whether a script looks at the failure of its child, which is then left to it."""
 
@@ -815,9 +925,11 @@ def trace_module(module: "Any", _: None = None) -> None:
     if module.__name__ == "shutil":
         Traced(module, "rmtree", observer.remove_tree)
     elif module.__name__ == "subprocess":
-        module.Popen.__init__ = preceded(module.Popen.__init__, observer.start_program)
+        trace_children(module.Popen)
         if observer.is_isolated:
             trace_statuses(module)
+    elif module.__name__ == "ctypes":
+        module.CDLL.__init__ = preceded(module.CDLL.__init__, observer.use_directly)
     elif module.__name__ == "sqlite3.dbapi2":
         Traced(module, "connect", observer.connect)
     elif module.__name__ in SAVERS:
@@ -842,10 +954,11 @@ def trace_files() -> None:
     Traced(os, "open", observer.open_descriptor, looks=True)
     TracedPath(os, "fspath", observer.mention)
     Traced(os.path, "expanduser", observer.mention)
+    Traced(os.path, "getsize", observer.use_directly)
     TracedSystem(os, "system", observer.notice)
     Traced(os, "truncate", lambda path, length: observer.write(path))
     handlers: dict[str, Any] = {"stat lstat access": observer.look, "listdir scandir": observer.list_folder}
-    handlers.update({"remove unlink rename replace": observer.remove}, mkdir=observer.make_folder)
+    handlers.update({"remove unlink": observer.remove, "rename replace": observer.move}, mkdir=observer.make_folder)
     for names, handler in handlers.items():
         for name in names.split():
             Traced(os, name, handler, looks="stat" in names)

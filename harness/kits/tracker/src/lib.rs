@@ -17,7 +17,10 @@ mod watch;
 
 pub use ledger::Ledger;
 pub use mentions::{Mentioned, Mentions};
-pub use names::{LEVELS, expanded_variables, matches_pattern, name_from, names};
+pub use names::{
+    LEVELS, copied_variables, expanded_variables, matches_pattern, name_from, named_variables,
+    names,
+};
 pub use observed::{Accesses, Observed};
 pub use observer::Observer;
 pub use region::Region;

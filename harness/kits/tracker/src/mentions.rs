@@ -7,12 +7,12 @@ use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::{env, fs};
 
-use crate::names::{matches_pattern, names};
+use crate::names::{MAX_TEXT_BYTES, matches_pattern, names};
 
-/// The size above which a file is not searched for paths.
-const MAX_TEXT_BYTES: u64 = 1 << 20;
 /// The number of mentioned folders from which relative paths are tried.
 const MAX_BASES: usize = 16;
+/// The number of paths that the values of one axis add.
+const MAX_FILLED: usize = 1000;
 /// The characters that end a path outside quotes.
 const SEPARATORS: &str = " \t\"'`=,;:()<>|&\0";
 /// The characters that start a placeholder or a wildcard.
@@ -76,6 +76,25 @@ impl Mentions {
     fn add(&mut self, word: &str) {
         if word.contains(char::is_alphanumeric) && !word.contains(['\0', '\u{fffd}']) {
             self.0.insert(word.to_owned());
+        }
+    }
+
+    /// Adds the paths that result if a placeholder which is named like an axis gets one of its values.
+    pub fn fill(&mut self, axis: &str, values: &BTreeSet<String>) {
+        let name = axis.replace('-', "_");
+        for placeholder in [
+            format!("${{{name}}}"),
+            format!("{{{name}}}"),
+            format!("${name}"),
+        ] {
+            let templates = self
+                .0
+                .iter()
+                .filter(|it| it.contains(&placeholder) && it.contains('/'));
+            let filled =
+                templates.flat_map(|it| values.iter().map(|value| it.replace(&placeholder, value)));
+            let filled: Vec<String> = filled.take(MAX_FILLED).collect();
+            self.0.extend(filled);
         }
     }
 

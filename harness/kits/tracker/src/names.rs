@@ -6,6 +6,9 @@ use std::path::{Path, PathBuf};
 /// The number of folders above a program's that count as near, for paths such as `../data`.
 pub const LEVELS: usize = 2;
 
+/// The size above which a file is not searched for paths and variables.
+pub(crate) const MAX_TEXT_BYTES: u64 = 1 << 20;
+
 /// Returns a real path as seen from the folder `root` if it is near, so that the project can be moved.
 pub fn name_from(root: &Path, path: &Path) -> PathBuf {
     for (levels, folder) in root.ancestors().take(LEVELS + 1).enumerate() {
@@ -60,9 +63,69 @@ pub fn expanded_variables(script: &str) -> impl Iterator<Item = &str> {
         })
 }
 
+/// Returns the text of a file; empty if it is large or binary.
+fn small_text(file: &Path) -> String {
+    let is_small = file.metadata().is_ok_and(|it| it.len() <= MAX_TEXT_BYTES);
+    let text = is_small.then(|| fs::read_to_string(file).ok());
+    text.flatten().unwrap_or_default()
+}
+
+/// Returns the variables that a source file reads unseen by the hook: those that a shell script expands, and those in
+/// calls such as `Sys.getenv("SIZE")` or `ENV["SIZE"]`.
+pub fn named_variables(file: &Path) -> Vec<String> {
+    let text = small_text(file);
+    if file.extension() == Some("sh".as_ref()) {
+        return expanded_variables(&text).map(str::to_owned).collect();
+    }
+    requested_variables(&text).map(str::to_owned).collect()
+}
+
+/// Returns the quoted words in capitals of a Python file that copies all variables, and so may look any of them up.
+pub fn copied_variables(file: &Path) -> Vec<String> {
+    let text = small_text(file);
+    let copies = [
+        "environ)",
+        "environ.copy(",
+        "**os.environ",
+        "environ.items(",
+    ];
+    if !copies.iter().any(|copy| text.contains(copy)) {
+        return Vec::new();
+    }
+    let is_name = |word: &&str| {
+        word.starts_with(|c: char| c.is_ascii_uppercase())
+            && word
+                .chars()
+                .all(|c| matches!(c, 'A'..='Z' | '0'..='9' | '_'))
+    };
+    text.split(['"', '\''])
+        .filter(is_name)
+        .map(str::to_owned)
+        .collect()
+}
+
+fn requested_variables(text: &str) -> impl Iterator<Item = &str> {
+    let calls = ["getenv(", "env::var(", "env::var_os(", "ENV[", "ENV,"].into_iter();
+    let starts = calls.flat_map(move |call| text.match_indices(call));
+    // The hook sees whether Python's own function is called.
+    let starts = starts.filter(move |(index, _)| !text[..*index].ends_with("os."));
+    starts.filter_map(move |(index, call)| {
+        let rest = text[index + call.len()..].trim_start_matches([' ', 'b']);
+        let (name, _) = rest.strip_prefix(['"', '\''])?.split_once(['"', '\''])?;
+        let is_name = name.chars().all(|c| c.is_alphanumeric() || c == '_');
+        (is_name && !name.is_empty()).then_some(name)
+    })
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn other_languages_request_variables_by_name() {
+        let text = r#"Sys.getenv("A"); getenv(name); os.getenv("SEEN"); get(ENV, "B", 1)"#;
+        assert_eq!(Vec::from_iter(requested_variables(text)), ["A", "B"]);
+    }
 
     #[test]
     fn a_script_expands_named_variables() {

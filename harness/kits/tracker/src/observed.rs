@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 
 use crate::ending::Endings;
 use crate::fingerprint::stamp;
-use crate::names::{expanded_variables, matches_pattern};
+use crate::names::matches_pattern;
 use crate::observer::{VARIABLE, split_stamp};
 
 /// The variables that decide which packages Python finds.
@@ -36,6 +36,8 @@ pub struct Accesses {
     pub edited: BTreeSet<PathBuf>,
     /// The other files that were both read and written.
     pub rewritten: BTreeSet<PathBuf>,
+    /// Those of them that were written before any read.
+    pub produced: BTreeSet<PathBuf>,
     /// The folders that were listed.
     pub listed: BTreeSet<PathBuf>,
     /// The links that lead to what was read or listed.
@@ -124,11 +126,9 @@ impl Observed {
         self.add("looked", path);
     }
 
-    /// Adds the variables that a shell script expands, since a shell reads them unseen.
-    pub fn add_shell_script(&mut self, script: &str) {
-        for name in expanded_variables(script) {
-            self.add("variable", name.into());
-        }
+    /// Adds a variable that the program's text shows it to read.
+    pub fn add_variable(&mut self, name: &str) {
+        self.add("variable", name.into());
     }
 
     /// Adds that the command's own process has succeeded, however its Python has ended.

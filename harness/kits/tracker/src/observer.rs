@@ -5,6 +5,7 @@ use std::ffi::{OsStr, OsString};
 use std::fs::{self, File};
 use std::io::{Read as _, Seek as _, SeekFrom, Write as _};
 use std::os::unix::ffi::OsStrExt as _;
+use std::os::unix::fs::MetadataExt as _;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::{SystemTime, UNIX_EPOCH};
@@ -24,6 +25,8 @@ pub const VARIABLE: &str = "PYTHONPATH";
 const WRITTEN: &str = ".written";
 /// The same for the other paths that runs have written. Unlike those, they remain protected.
 const CHANGED: &str = ".changed";
+/// The number of entries of a folder that are searched for a child's output.
+const MAX_SEARCHED: usize = 10_000;
 
 const MODULES: [(&str, &str); 2] = [
     (
@@ -115,6 +118,26 @@ fn log<'a>(log: &Path, files: impl Iterator<Item = &'a PathBuf>) {
     }
 }
 
+/// Returns the files below a folder that have been made or changed since some time, as far as a quick search finds them.
+fn changed_files(folder: &Path, since: SystemTime) -> Vec<PathBuf> {
+    let since = since.duration_since(UNIX_EPOCH).unwrap_or_default();
+    let since = (since.as_secs() as i64, i64::from(since.subsec_nanos()));
+    let mut changed = Vec::new();
+    let mut pending = vec![folder.to_owned()];
+    for _ in 0..MAX_SEARCHED {
+        let Some(path) = pending.pop() else { break };
+        match path.symlink_metadata() {
+            Ok(status) if status.is_dir() => {
+                let entries = fs::read_dir(&path).into_iter().flatten().flatten();
+                pending.extend(entries.take(MAX_SEARCHED).map(|entry| entry.path()));
+            }
+            Ok(status) if (status.ctime(), status.ctime_nsec()) > since => changed.push(path),
+            _ => {}
+        }
+    }
+    changed
+}
+
 /// Returns the outside paths that runs have made, and that no other program has written since.
 pub fn made(outputs: &Path) -> BTreeSet<PathBuf> {
     untouched(&outputs.join(WRITTEN))
@@ -203,6 +226,7 @@ impl Observer {
             ("shared", list(isolation.shared)),
             ("in-place", list(in_place.map(|path| path.join("")))),
             ("made", list(made(outputs))),
+            ("left", list(untouched(&outputs.join(CHANGED)))),
         ] {
             fs::write(observer.folder.join(name), bytes)?;
         }
@@ -259,14 +283,20 @@ impl Observer {
     /// Removes what the hook has explained from the accesses of any watch.
     pub fn unexplained(&mut self, mut accesses: Accesses) -> Accesses {
         self.has_missed_accesses |= accesses.has_gaps;
+        let is_new = |path: &PathBuf| !self.explained.contains(path.as_os_str());
         for paths in [
             &mut accesses.read,
             &mut accesses.edited,
-            &mut accesses.rewritten,
             &mut accesses.listed,
         ] {
-            paths.retain(|path| !self.explained.contains(path.as_os_str()));
+            paths.retain(is_new);
         }
+        // Python's read of a file does not explain that a child has written it first. A study finds that out itself.
+        let is_produced =
+            |file: &PathBuf| self.temporary.is_some() && accesses.produced.contains(file);
+        accesses
+            .rewritten
+            .retain(|file| is_new(file) || is_produced(file));
         accesses
             .listed
             .retain(|folder| !folder.ends_with(crate::region::BYTECODE));
@@ -311,6 +341,10 @@ impl Observer {
 
         log(&self.outputs.join(WRITTEN), observed.of("made"));
         log(&self.outputs.join(CHANGED), observed.of("written"));
+        let filled = observed
+            .of("filled")
+            .flat_map(|it| changed_files(it, self.began));
+        log(&self.outputs.join(CHANGED), Vec::from_iter(filled).iter());
         observed.made = made(&self.outputs);
         observed.has_gaps = self.has_gaps();
         observed

@@ -38,10 +38,20 @@ pub struct Watch {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 struct History {
     is_read: bool,
-    is_written: bool,
-    /// Whether it was written before any read, or written again later, so that it is the program's own. A single write
-    /// after a read may be the user's edit.
-    is_own: bool,
+    author: Author,
+}
+
+/// Who has probably written a file.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+enum Author {
+    #[default]
+    Nobody,
+    /// It was written once after a read, which may be the user's edit.
+    Unknown,
+    /// It was written again later, so by the program.
+    Updater,
+    /// It was written before any read, so by the program.
+    Producer,
 }
 
 #[derive(Debug)]
@@ -170,19 +180,26 @@ impl Watch {
         let history = self.files.entry(path.clone()).or_default();
         let before = *history;
         if all.intersects(WRITES) && !is_bytecode {
-            history.is_own |= before.is_written || !before.is_read && first.intersects(WRITES);
-            history.is_written = true;
+            history.author = match before.author {
+                Author::Nobody if !before.is_read && first.intersects(WRITES) => Author::Producer,
+                Author::Nobody => Author::Unknown,
+                Author::Unknown | Author::Updater => Author::Updater,
+                Author::Producer => Author::Producer,
+            };
             accesses.written.insert(path.clone());
         }
         // A database is opened for writing even if it is only read.
         history.is_read |= all.contains(ReadFlags::CLOSE_NOWRITE)
-            || all.contains(ReadFlags::CLOSE_WRITE) && !history.is_written;
+            || all.contains(ReadFlags::CLOSE_WRITE) && history.author == Author::Nobody;
 
         if *history != before && history.is_read && path.is_file() {
-            match (history.is_own, history.is_written) {
-                (true, _) => accesses.rewritten.insert(path),
-                (false, true) => accesses.edited.insert(path),
-                (false, false) => accesses.read.insert(path),
+            if history.author == Author::Producer {
+                accesses.produced.insert(path.clone());
+            }
+            match history.author {
+                Author::Nobody => accesses.read.insert(path),
+                Author::Unknown => accesses.edited.insert(path),
+                Author::Updater | Author::Producer => accesses.rewritten.insert(path),
             };
         }
     }

@@ -128,7 +128,11 @@ fn repeat_sample(
     datasets: &Datasets,
 ) -> Recheck {
     let slug = program.slug();
+    let mut left_out: BTreeSet<_> = hits.iter().flat_map(|(job, _)| axis_values(job)).collect();
     let (sample, too_slow) = sample(hits, &store.index());
+    for value in sample.iter().flat_map(|(job, _)| axis_values(job)) {
+        left_out.remove(&value);
+    }
 
     let mut repeated = 0;
     let mut reader = store.reader();
@@ -168,6 +172,13 @@ fn repeat_sample(
         }
     }
 
+    left_out.retain(|(experiment, ..)| !too_slow.contains(experiment));
+    let left_out = left_out
+        .iter()
+        .map(|(_, axis, value)| format!("{axis}={value}"));
+    warnings.extend(name_list(BTreeSet::from_iter(left_out)).map(|values| format!(
+        "cached results of {slug} with {values} are used unchecked, because they are slow to repeat; `verify` compares them"
+    )));
     for experiment in too_slow {
         warnings.push(format!(
             "cached results of {slug}/{experiment} are used unchecked, because even one cell is slow to repeat; `verify` compares them"

@@ -1,21 +1,21 @@
 //! Adds what a worker reads to its ledger, after each cell and before the cell's result is stored.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ffi::OsString;
-use std::fs;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex};
 
 use harness_core::Cell;
 use kit_tracker::{
-    Accesses, LEVELS, Ledger, Mentions, Observed, Observer, Region, Watch, name_from,
+    Accesses, LEVELS, Ledger, Mentioned, Mentions, Observed, Observer, Region, Watch,
+    copied_variables, expanded_variables, name_from, named_variables,
 };
 
 use super::Program;
 use super::inputs::name_list;
 use crate::error::StoreError;
 use crate::parallel::lock;
-use crate::plan::{Plan, Point};
+use crate::plan::{Job, Plan, Point};
 
 /// The extensions of files that a user is likely to open during a long run. A watch cannot tell who reads a file.
 const DOCUMENTS: [&str; 10] = [
@@ -39,8 +39,10 @@ struct Batch {
     observer: Observer,
     /// The watch on the worker's own folder. The observer has that on the other paths that it mentions.
     watch: Option<Watch>,
-    /// What the worker's text shows, until the first cell has ended.
+    /// The variables that the worker's text names, until the first cell has ended.
     stated: Observed,
+    /// The missing files that it names. It may have looked for those that it has not made by the end.
+    missing: Vec<PathBuf>,
     /// The files in its folder that were written.
     written: BTreeSet<PathBuf>,
     /// The files and folders that cache keys cover, besides the sources.
@@ -105,7 +107,15 @@ impl Program {
                 || is_output(path)
         };
         let own = Region::of_folder(&root, &is_excluded);
-        let (stated, mentioned) = self.survey(&root, &|path| own.covers(path) || is_excluded(path));
+        let mentioned = self.mentions(&root, jobs);
+        let missing = mentioned
+            .missing
+            .iter()
+            .filter_map(|path| Some(path.parent()?.canonicalize().ok()?.join(path.file_name()?)));
+        let missing = missing.collect();
+        let mentioned = Region::of_mentions(&mentioned, &root, &|path| {
+            own.covers(path) || is_excluded(path)
+        });
         let watch = Watch::start(Arc::new(own));
         observer.watch(Arc::new(mentioned));
 
@@ -114,7 +124,8 @@ impl Program {
             ledger,
             observer,
             watch,
-            stated,
+            stated: self.stated_variables(),
+            missing,
             written: BTreeSet::new(),
             covered,
             kinds: BTreeSet::new(),
@@ -124,30 +135,38 @@ impl Program {
         Ok(())
     }
 
-    /// Reads the worker's command and sources. Returns the variables and missing files that they name, and the region
-    /// that they mention.
-    fn survey(&self, root: &Path, is_excluded: &dyn Fn(&Path) -> bool) -> (Observed, Region) {
+    /// Returns the variables that the worker's command and sources read unseen.
+    fn stated_variables(&self) -> Observed {
         let mut stated = Observed::default();
+        expanded_variables(&self.worker.command.join("\n"))
+            .for_each(|name| stated.add_variable(name));
+        let files = self.sources.iter().flat_map(|(sources, _)| sources.paths());
+        for name in files.flat_map(|file| [named_variables(file), copied_variables(file)].concat())
+        {
+            stated.add_variable(&name);
+        }
+        stated
+    }
+
+    /// Returns the paths that the worker's command, manifest and sources mention for some cells.
+    fn mentions(&self, root: &Path, jobs: &[Job]) -> Mentioned {
         let mut mentions = Mentions::default();
-        stated.add_shell_script(&self.worker.command.join("\n"));
         mentions.add_command(&self.worker.command);
         mentions.add_file(&root.join("paper.toml"));
         for file in self.sources.iter().flat_map(|(sources, _)| sources.paths()) {
             mentions.add_file(file);
-            if file.extension() == Some("sh".as_ref()) {
-                stated.add_shell_script(&fs::read_to_string(file).unwrap_or_default());
-            }
+        }
+
+        let mut axes: BTreeMap<&str, BTreeSet<String>> = BTreeMap::new();
+        for (axis, value) in jobs.iter().flat_map(|job| job.cell.axes.iter()) {
+            axes.entry(axis).or_default().insert(value.to_string());
+        }
+        for (axis, values) in &axes {
+            mentions.fill(axis, values);
         }
 
         let bases: Vec<&Path> = root.ancestors().take(LEVELS + 1).collect();
-        let mentioned = mentions.resolve(root, &bases);
-        for path in &mentioned.missing {
-            let folder = path.parent().and_then(|it| it.canonicalize().ok());
-            if let Some((folder, name)) = folder.zip(path.file_name()) {
-                stated.add_look(folder.join(name));
-            }
-        }
-        (stated, Region::of_mentions(&mentioned, root, is_excluded))
+        mentions.resolve(root, &bases)
     }
 
     /// Records what has been read until the end of a cell.
@@ -236,7 +255,10 @@ impl Program {
             return Vec::new();
         }
 
-        let observed = self.take_events(&mut batch, false);
+        let mut observed = self.take_events(&mut batch, false);
+        for file in batch.missing.drain(..).filter(|file| !file.exists()) {
+            observed.add_look(file);
+        }
         self.record(&mut batch, observed);
         batch.ledger.settle();
         // If this fails, the next command does it.

@@ -1,20 +1,19 @@
 //! Turns what a run has looked for, listed and asked its environment for into inputs, and checks inputs later.
 
 use std::collections::BTreeSet;
-use std::fs;
 use std::os::unix::fs::MetadataExt as _;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use harness_scheduler::source::matches_pattern;
 use kit_tracker::fingerprint::link;
-use kit_tracker::{Observed, expanded_variables, observer};
+use kit_tracker::{Observed, expanded_variables, named_variables, observer};
 
 use super::Script;
 use super::baseline::SHARED;
 use crate::run_folder::{Call, RunFolder};
 use crate::workspace::{
-    ABSENT, Inputs, LEFT, NAMES, has_extension, is_current, is_lookup, stamp, variable,
+    ABSENT, Inputs, LEFT, NAMES, has_extension, is_code, is_current, is_lookup, stamp, variable,
     variable_name,
 };
 
@@ -115,25 +114,24 @@ impl Script {
         })
     }
 
-    /// Returns the variables that the project's Python code or shell scripts have read, and the run's hints.
+    /// Returns the variables that the project's code has read, and the run's hints.
     pub(super) fn variables_and_hints(
         &self,
         observed: &Observed,
         read: &Inputs,
         call: &Call,
     ) -> (Inputs, Inputs) {
-        let scripts: Vec<String> = read
-            .keys()
-            .filter(|name| has_extension(name, &["sh"]))
-            .map(|name| fs::read_to_string(self.listing.root.join(name)).unwrap_or_default())
+        let scripts = read.keys().filter(|name| is_code(name));
+        let mut expanded: Vec<String> = scripts
+            .flat_map(|name| named_variables(&self.listing.root.join(name)))
             .collect();
-        let text = [&scripts[..], &call.arguments].concat().join("\n");
-        let expanded: Vec<&str> = expanded_variables(&text).collect();
+        expanded.extend(expanded_variables(&call.arguments.join("\n")).map(str::to_owned));
 
         let reported = |kind| observed.of(kind).filter_map(|name| name.to_str());
         let is_inherited = |name: &&str| !REPLACED.contains(name);
         let named = expanded
-            .into_iter()
+            .iter()
+            .map(String::as_str)
             .chain(reported("variable"))
             .filter(is_inherited);
         let named: Inputs = named.map(variable).collect();

@@ -109,8 +109,8 @@ impl Originals {
     }
 
     /// Looks for lost contents after a run. `suspects` holds the files that changed in its earlier starts. A file is
-    /// restored only if the script has passed it to a function that saves, or if it has changed in two starts
-    /// although the script does not just read it.
+    /// restored only if the script has passed it to a function that saves, or to a child that has deleted it, or
+    /// if it has changed in two starts although the script does not just read it.
     pub(super) fn check(
         &self,
         observed: &Observed,
@@ -133,9 +133,11 @@ impl Originals {
             }
 
             let before = suspects.insert(copy.clone(), now.clone());
-            let may_write =
-                !observed.has_read(&file) || observed.of("writable").any(|it| *it == file);
-            if is_saved || is_known || may_write && before.as_ref().is_some_and(|old| *old != now) {
+            let is_passed_on = observed.of("writable").any(|it| *it == file);
+            let has_changed_again = before.as_ref().is_some_and(|old| *old != now);
+            let is_by_script = is_passed_on && !file.exists()
+                || has_changed_again && (is_passed_on || !observed.has_read(&file));
+            if is_saved || is_known || is_by_script {
                 if is_lost {
                     restore(&file, &copy)?;
                 }

@@ -197,6 +197,8 @@ fn python_cannot_destroy_a_file_at_an_absolute_path_until_it_is_shared() {
         "import io; io.FileIO(path, 'w')",
         "import pathlib; pathlib.Path(path).write_text('new')",
         "import shutil; shutil.rmtree(os.path.dirname(path))",
+        "os.rename(os.path.dirname(path), 'moved') # like rmtree",
+        "import subprocess; subprocess.run(['rm', '-r', os.path.dirname(path)], cwd='.') # like rmtree",
     ] {
         let folder = python(&format!("path = open('where').read()\n{statement}"));
         write(&folder, "../elsewhere/best", "mine");
@@ -212,6 +214,15 @@ fn python_cannot_destroy_a_file_at_an_absolute_path_until_it_is_shared() {
             );
         }
     }
+}
+
+#[test]
+#[ignore = "needs Python"]
+fn runs_may_remove_the_old_files_that_they_have_unpacked() {
+    let folder = python(
+        "import tempfile\nwith tempfile.TemporaryDirectory() as place: os.system(f'cp -p train.py {place}; touch -t 200001010000 {place}/*')",
+    );
+    assert_contains(&page(&folder), &["hold? Yes"]);
 }
 
 #[test]

@@ -90,7 +90,7 @@ impl Ledger {
                     self.mark_as_being_written(&file);
                 }
             } else if observed.has_made(&file)
-                || session.writable.contains(&file) && stamp(&file) != first
+                || session.writable.contains(&file) && (old != first || stamp(&file) != first)
             {
                 self.mark_as_being_written(&file);
                 self.add_output(&file);

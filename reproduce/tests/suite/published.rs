@@ -102,7 +102,7 @@ fn points_appear_in_the_figure_the_table_the_test_and_the_exports() {
     );
     assert_says(
         &page(&folder, "experiments/descent.md"),
-        "| slow | 25 | 0.2 | 0.2 | 1 |",
+        "| slow | 25 | 0.20 | 0.20000 | 1.0000 |",
     );
     assert_eq!(
         json(&page(&folder, "conclusion.json"))["figures"][0]["result"],
@@ -200,7 +200,7 @@ fn x_may_be_a_cost_or_an_axis() {
     assert_eq!(verdict(&folder, &[]), "reproduced: ");
     assert_says(
         &page(&folder, "experiments/descent.md"),
-        "| slow | 25 | 0.2 | 0.2 | 1 |",
+        "| slow | 25 | 0.20 | 0.20000 | 1.0000 |",
     );
 }
 

@@ -187,12 +187,19 @@ fn is_current(claim: &Claim) -> bool {
     claim.withdrawn.is_none() && claim.superseded_by.is_none()
 }
 
-/// Returns `figures`, or `figures and tables` if a source is a table.
+/// Names what is counted: a source such as `Figure 3b` is a panel, and several of them may belong to one figure.
 pub(crate) fn noun(figures: &[RepeatedFigure<'_>]) -> &'static str {
-    if figures.iter().any(|it| it.source.starts_with("Table")) {
-        "figures and tables"
-    } else {
-        "figures"
+    let is_panel = |source: &str| {
+        let number = source.strip_suffix(|last: char| last.is_ascii_alphabetic());
+        number.is_some_and(|number| number.ends_with(|last: char| last.is_ascii_digit()))
+    };
+    let has_panel = figures.iter().any(|it| is_panel(it.source));
+    let has_table = figures.iter().any(|it| it.source.starts_with("Table"));
+    match (has_panel, has_table) {
+        (false, false) => "figures",
+        (false, true) => "figures and tables",
+        (true, false) => "figures and panels",
+        (true, true) => "figures, panels and tables",
     }
 }
 

@@ -252,7 +252,7 @@ fn runs_survive_a_new_axis_and_diverged_ones_an_undone_edit() {
     let before = calls(&folder);
     folder.write("config", "old");
     assert_contains(&run_with(&folder, &[]), &["20 cached, 0 to run"]);
-    assert_eq!(calls(&folder), before + 20, "only the check");
+    assert_eq!(calls(&folder), before + 15, "only the finished runs");
 }
 
 #[test]

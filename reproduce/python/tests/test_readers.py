@@ -79,7 +79,7 @@ def test_filters_find_every_row_beside_nan_infinities_and_nulls():
 
 
 def test_filters_find_every_row_of_an_exported_report():
-    succeed("export sgd-max-margin --size full tables")
+    succeed("export resnet-scaling --size full tables")
     assert pl.read_parquet("tables/figures.parquet")["median"].is_nan().any()
     for file in Path("tables").glob("*.parquet"):
         for column in pl.read_parquet(file).select(pl.col(pl.Float64)).columns:

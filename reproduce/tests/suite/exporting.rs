@@ -104,7 +104,7 @@ fn every_format_has_every_cell() {
         }
     }
     // A reader that infers types from the first rows must find floats.
-    for (table, column) in [("cells.csv", "axis.claim-factor"), ("values.csv", "value")] {
+    for (table, column) in [("cells.csv", "axis.step-factor"), ("values.csv", "value")] {
         let numbers = column_of(&csv[table], column);
         let is_whole = |number: &&String| number.parse::<i64>().is_ok();
         assert!(

@@ -134,7 +134,7 @@ fn a_claim_that_a_variant_cannot_judge_says_why_and_costs_nothing() {
         "--size",
         "smoke",
         "--set",
-        "method=gradient-descent",
+        "scaling=fixed",
         "--json",
     ];
     let value = json(&world.succeed(&run));
@@ -149,8 +149,8 @@ fn a_claim_that_a_variant_cannot_judge_says_why_and_costs_nothing() {
             .map(|c| &c["reason"])
     };
     assert_eq!(
-        reason("C11").expect("it reads the method"),
-        "no cell has method = heavy-ball"
+        reason("C7").expect("it reads the scaling"),
+        "no cell has scaling = proportional"
     );
     assert!(reason("C1").is_none(), "it reads nothing that has changed");
 }

@@ -21,7 +21,13 @@ impl Workspace {
         let workspace = Self(tempdir().expect("a temporary folder"));
         let entries = |folder: PathBuf| fs::read_dir(folder).into_iter().flatten().flatten();
         for paper in entries(repository().join("papers")) {
-            for folder in ["", "supplementary", "manifest", "manifest/supplementary"] {
+            for folder in [
+                "",
+                "supplementary",
+                "manifest",
+                "manifest/supplementary",
+                "published",
+            ] {
                 let copy = workspace
                     .path("papers")
                     .join(paper.file_name())

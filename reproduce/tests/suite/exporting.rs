@@ -94,6 +94,8 @@ fn every_format_has_every_cell() {
     let refused = world.fail(2, &refused);
     assert!(refused.contains("is not as an export left it"), "{refused}");
     let page = std::fs::read_to_string(repository().join("docs/tables.md")).expect("a page");
+    // The published points have a column for each axis of their series.
+    csv.remove("published.csv");
     for table in csv.values().map(|bytes| String::from_utf8_lossy(bytes)) {
         let header = table.lines().next().expect("a header").split(',');
         for column in header.filter(|column| !column.starts_with("axis.")) {

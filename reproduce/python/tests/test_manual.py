@@ -94,7 +94,9 @@ def test_the_starter_matches_the_manuals_points(monkeypatch: pytest.MonkeyPatch)
     [points] = blocks("published-curves.md", "text")
     Path("published/figure-2.csv").write_text(points, encoding="utf-8")
     manifest = Path("paper.toml")
-    text = manifest.read_text(encoding="utf-8").replace('series = "method"', 'series = "method", published = "figure-2"')
+    text = manifest.read_text(encoding="utf-8").replace(
+        'series = "method"', 'series = "method", published = "figure-2"'
+    )
     manifest.write_text(text + "".join(blocks("published-curves.md", "toml")), encoding="utf-8")
 
     assert "We repeated the paper's Figure 2, and it matched." in succeed("--size full --jobs 1")

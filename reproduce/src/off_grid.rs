@@ -46,6 +46,12 @@ const IDENTICAL: &[Identical] = &[
         reason: "On the three nodes of size smoke, each is a triangle.",
     },
     Identical {
+        experiment: "mspd/printed-step",
+        axis: "graph",
+        values: &["complete", "cycle", "expander"],
+        reason: "On three nodes, each is a triangle.",
+    },
+    Identical {
         experiment: "nag-deep-linear/narrow",
         axis: "method",
         values: &["descent", "fixed-momentum", "recalled-momentum"],

@@ -36,6 +36,10 @@ struct ListView<'a> {
 
 /// A claim with its verdict in each run.
 #[derive(Debug, Serialize)]
+#[expect(
+    clippy::struct_excessive_bools,
+    reason = "the template shows each mark"
+)]
 pub(crate) struct ClaimRow<'a> {
     paper: &'a str,
     title: &'a str,

@@ -178,7 +178,7 @@ impl CurveMatch {
             return Ok(());
         }
         let typical = |number: &dyn Fn(&Interpolated) -> f64| {
-            median(&Vec::from_iter(replicates.iter().map(number)))
+            median(&replicates.iter().map(number).collect::<Vec<_>>())
         };
         // The median over replicates keeps the curvature, and removes most of the noise.
         let [before, after] = [0, 1].map(|side| typical(&|it| it.alternatives[side] - it.value));
@@ -225,7 +225,8 @@ impl CurveMatch {
             return None;
         }
 
-        let factor = median(&Vec::from_iter(pairs.iter().map(|(ours, it)| ours / it)));
+        let ratios: Vec<f64> = pairs.iter().map(|(ours, it)| ours / it).collect();
+        let factor = median(&ratios);
         let matching = |factor: f64| {
             let numbers = pairs
                 .iter()

@@ -112,7 +112,7 @@ fn points_file(table: &Table<'_>, text: &str) -> Option<PointsFile> {
     let wide = table.optional_name("columns");
     let section = sections(text).into_iter().find(|it| it.name == name)?;
     let file = points::read(&section.rows(), wide.as_deref(), node.span);
-    file.map_err(|problem| node.push(problem)).ok()
+    file.map_err(|problem| node.push(*problem)).ok()
 }
 
 /// Returns the curve that a key names, and reports an unknown one.

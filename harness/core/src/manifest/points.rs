@@ -39,7 +39,7 @@ pub(super) fn read(
     rows: &[Row<'_>],
     wide: Option<&str>,
     location: Span,
-) -> Result<PointsFile, Problem> {
+) -> Result<PointsFile, Box<Problem>> {
     let no_points = || {
         Problem::new(location, "this file has no points").note("give a row `x,y` for each point")
     };
@@ -52,7 +52,9 @@ pub(super) fn read(
     };
     if first.cells.len() < 2 || first.cells.len() != names.len() {
         let problem = Problem::new(first.span, "expected two columns, x and y");
-        return Err(problem.note("for several series, start with a header such as `method,x,y`"));
+        return Err(problem
+            .note("for several series, start with a header such as `method,x,y`")
+            .into());
     }
 
     if let Some(axis) = wide.filter(|axis| names.contains(axis)) {
@@ -60,7 +62,7 @@ pub(super) fn read(
             first.span,
             format!("this file names its series in the column `{axis}`"),
         );
-        return Err(problem.note("remove `columns` from its [[curve]]"));
+        return Err(problem.note("remove `columns` from its [[curve]]").into());
     }
 
     let all = wide.map_or_else(
@@ -74,11 +76,13 @@ pub(super) fn read(
         }
     }
     if points.is_empty() {
-        return Err(no_points());
+        return Err(no_points().into());
     }
     if points.len() > MAX_PUBLISHED_POINTS {
         let problem = Problem::new(location, format!("this file has {} points", points.len()));
-        return Err(problem.note(format!("allowed: up to {MAX_PUBLISHED_POINTS}")));
+        return Err(problem
+            .note(format!("allowed: up to {MAX_PUBLISHED_POINTS}"))
+            .into());
     }
 
     let axes = match &all[0].series {
@@ -127,7 +131,7 @@ fn wide_columns(names: &[&str], axis: &str) -> Vec<Columns<'static>> {
 
 impl Columns<'_> {
     /// Reads one row's point; `None` if this series has none there.
-    fn point(&self, row: &Row<'_>) -> Result<Option<PublishedPoint>, Problem> {
+    fn point(&self, row: &Row<'_>) -> Result<Option<PublishedPoint>, Box<Problem>> {
         let cell = |index: usize| row.cells.get(index).copied().unwrap_or_default();
         let series = match &self.series {
             SeriesColumns::InHeader(_) if cell(self.y).is_empty() => return Ok(None),
@@ -146,8 +150,8 @@ impl Columns<'_> {
                     "" => format!("this point has no {name}"),
                     text => format!("{name} is `{text}`, which is not a finite number"),
                 };
-                Problem::new(row.span, message)
-                    .note("write a number such as 0.25 or 1e-3, or delete the row")
+                let note = "write a number such as 0.25 or 1e-3, or delete the row";
+                Box::new(Problem::new(row.span, message).note(note))
             })
         };
         let (x, y) = (read("x", self.x)?, read("y", self.y)?);
@@ -162,7 +166,7 @@ fn number(cell: &str) -> Option<f64> {
 /// Sorts the points, drops copies, and refuses two values at one position.
 fn ordered(
     mut points: Vec<(PublishedPoint, Span)>,
-) -> Result<Vec<(PublishedPoint, Span)>, Problem> {
+) -> Result<Vec<(PublishedPoint, Span)>, Box<Problem>> {
     let order =
         |a: &PublishedPoint, b: &PublishedPoint| a.series.cmp(&b.series).then(a.x.total_cmp(&b.x));
     points.sort_by(|a, b| order(&a.0, &b.0));
@@ -176,7 +180,8 @@ fn ordered(
             let message = format!("this series has two values at x = {}", Value::from(point.x));
             let problem = Problem::new(*second, message).related("the other", *first);
             Err(problem
-                .note("delete one, or add a column such as `method` that tells the series apart"))
+                .note("delete one, or add a column such as `method` that tells the series apart")
+                .into())
         }
         _ => Ok(points),
     }

@@ -25,8 +25,9 @@ impl ExperimentRuns<'_> {
                 .any(|it| it.series.get(axis).is_some())
         };
         let tuners = self.tuner.iter();
-        let mut tuned =
-            Vec::from_iter(tuners.flat_map(|it| it.spec.free_in_selection(&spec.select)));
+        let mut tuned: Vec<_> = tuners
+            .flat_map(|it| it.spec.free_in_selection(&spec.select))
+            .collect();
         tuned.retain(|axis| !along.contains(axis) && !is_named(axis));
 
         // Along an axis, each point of one curve has its own tuned values.

@@ -344,7 +344,10 @@ impl Observer {
         let filled = observed
             .of("filled")
             .flat_map(|it| changed_files(it, self.began));
-        log(&self.outputs.join(CHANGED), Vec::from_iter(filled).iter());
+        log(
+            &self.outputs.join(CHANGED),
+            filled.collect::<Vec<_>>().iter(),
+        );
         observed.made = made(&self.outputs);
         observed.has_gaps = self.has_gaps();
         observed

@@ -99,7 +99,7 @@ impl Region {
                 let path = entry.path();
                 match entry.file_type() {
                     Ok(kind) if kind.is_symlink() => {
-                        pending.extend(self.add(&path, root, is_excluded))
+                        pending.extend(self.add(&path, root, is_excluded));
                     }
                     Ok(kind) if kind.is_dir() && !is_environment(&path) && !is_excluded(&path) => {
                         pending.push_back(path);

@@ -68,7 +68,7 @@ fn read(project: &Project, paper: &LoadedPaper) -> Result<Option<Table>> {
     let mut table = Table::read(project, slug)?;
     if let Some(table) = table.as_mut().filter(|table| table.is_legacy()) {
         let earlier = measured_manifest(project, slug);
-        let manifests = Vec::from_iter(earlier.iter().chain([&*paper.manifest]));
+        let manifests: Vec<_> = earlier.iter().chain([&*paper.manifest]).collect();
         table.upgrade(&manifests, &measurements(project, SIZE, slug)?);
     }
     Ok(table)

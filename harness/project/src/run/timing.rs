@@ -173,13 +173,15 @@ pub(super) fn time(
     let processor = cpu();
     let mut replays = replay(timing, timing.describe())?;
     let mut rounds = timing.rounds;
-    while matches!(asked, TimingRounds::Automatic) {
+    let is_automatic = matches!(asked, TimingRounds::Automatic);
+    loop {
         // Only the spread decides on more rounds. Looking at the differences too would inflate the rate of false verdicts.
         let is_noisy = selection.papers.iter().any(|paper| {
             let timings = replays.timings(paper.paper.slug, rounds, &processor);
             timings.relative_error() > NOISE
         });
-        let Some(more) = timing.further(rounds, replays.elapsed(), is_noisy) else {
+        let more = timing.further(rounds, replays.elapsed(), is_noisy);
+        let Some(more) = more.filter(|_| is_automatic) else {
             break;
         };
         let reason = if rounds < timing.wanted {

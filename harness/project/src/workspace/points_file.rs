@@ -72,7 +72,7 @@ fn body(records: &Records<'_>) -> Result<Vec<PointsRow>, String> {
     let mut rows = Vec::new();
     records.for_each(|record| {
         let cells = (0..records.names.len()).map(|index| record.cell(index).to_owned());
-        let (line, cells) = (record.line(), Vec::from_iter(cells));
+        let (line, cells) = (record.line(), cells.collect::<Vec<_>>());
         if cells.iter().any(|cell| !cell.is_empty()) {
             rows.push(PointsRow { line, cells });
         }

@@ -51,7 +51,7 @@ impl Plot {
                         && drawn.is_none_or(|it| it.as_text() == Some(experiment))
                 };
                 let ours = panel.measured().filter_map(|curve| curve.series);
-                let series = match Vec::from_iter(ours.filter(is_of_point))[..] {
+                let series = match ours.filter(is_of_point).collect::<Vec<_>>()[..] {
                     [] => continue,
                     [only] => Some(only),
                     _ => None,

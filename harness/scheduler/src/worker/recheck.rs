@@ -176,7 +176,7 @@ fn repeat_sample(
     let left_out = left_out
         .iter()
         .map(|(_, axis, value)| format!("{axis}={value}"));
-    warnings.extend(name_list(BTreeSet::from_iter(left_out)).map(|values| format!(
+    warnings.extend(name_list(left_out.collect::<BTreeSet<_>>()).map(|values| format!(
         "cached results of {slug} with {values} are used unchecked, because they are slow to repeat; `verify` compares them"
     )));
     for experiment in too_slow {

@@ -149,6 +149,33 @@ impl Script {
         }
     }
 
+    /// Says what happened to a file of the user's during a run. Fails if one was overwritten or edited, or on an interrupt.
+    fn report_loss(
+        &self,
+        loss: Option<&Loss>,
+        run: &RunFolder,
+        call: &Call,
+        callbacks: Callbacks<'_>,
+    ) -> Result<(), Failure> {
+        if let Some(Loss::Unclear { file, copy }) = loss {
+            let notice = kept_notice(&relative(file, &self.listing.root), copy);
+            self.warn_once(&notice, callbacks);
+        }
+        if loss.is_none() {
+            self.note_mentioned_output(run, call);
+        }
+        (callbacks.stop)()?;
+
+        match loss {
+            Some(Loss::Restored(file)) => {
+                let failure = restored(&self.study, &relative(file, &self.listing.root));
+                Err(self.with_details(failure, run, call))
+            }
+            Some(Loss::Edited(file)) => Err(edited(&self.listing.name_of(file))),
+            _ => Ok(()),
+        }
+    }
+
     /// Starts the script once. Returns `None` if it must start again, because its copy proved insufficient
     /// or its data changed.
     fn start(
@@ -207,24 +234,8 @@ impl Script {
         let loss = self.originals.check(&observed, lost)?;
         // Even an interrupted run must note what it wrote, or that would later look like an edit.
         let outside = shared.after(&observed, suspects);
-        if let Some(Loss::Unclear { file, copy }) = &loss {
-            self.warn_once(
-                &kept_notice(&relative(file, &self.listing.root), copy),
-                callbacks,
-            );
-        }
-        if loss.is_none() {
-            self.note_mentioned_output(run, call);
-        }
-        (callbacks.stop)()?;
+        self.report_loss(loss.as_ref(), run, call, callbacks)?;
 
-        if let Some(Loss::Restored(file)) = &loss {
-            let failure = restored(&self.study, &relative(file, &self.listing.root));
-            return Err(self.with_details(failure, run, call));
-        }
-        if let Some(Loss::Edited(file)) = &loss {
-            return Err(edited(&self.listing.name_of(file)));
-        }
         if !missed.is_empty() {
             return self.provide_missed(&missed, run, callbacks).map(|()| None);
         }

@@ -49,7 +49,7 @@ pub(super) fn check(draft: &Draft<'_>, grids: &Grids, is_used: impl Fn(&String) 
             let header = metrics.try_for_each(|metric| check_header(curve, subject, metric));
             match header.and_then(|()| check_series(curve, subject)) {
                 Ok(()) => uses.for_each(|(_, usage)| usage.check(curve, subject)),
-                Err(problem) => curve.node.push(problem),
+                Err(problem) => curve.node.push(*problem),
             }
         }
     }
@@ -129,7 +129,11 @@ impl Usage<'_, '_> {
 }
 
 /// Checks that the columns x and y of a file are not named after other quantities of the experiment.
-fn check_header(curve: &CurveDraft<'_>, subject: Subject<'_>, metric: &str) -> Result<(), Problem> {
+fn check_header(
+    curve: &CurveDraft<'_>,
+    subject: Subject<'_>,
+    metric: &str,
+) -> Result<(), Box<Problem>> {
     let spec = &subject.draft.spec;
     let x = match &curve.curve.data.x {
         FigureX::Step => "step",
@@ -140,14 +144,14 @@ fn check_header(curve: &CurveDraft<'_>, subject: Subject<'_>, metric: &str) -> R
         if is_known && name != expected && name != role {
             let message = format!("the column `{name}` would be read as `{expected}`");
             let note = format!("call the column of `{x}` x, and that of `{metric}` y");
-            return Err(Problem::new(curve.file.header, message).note(note));
+            return Err(Problem::new(curve.file.header, message).note(note).into());
         }
     }
     Ok(())
 }
 
 /// Checks that the experiment has every series of a file at full size.
-fn check_series(curve: &CurveDraft<'_>, subject: Subject<'_>) -> Result<(), Problem> {
+fn check_series(curve: &CurveDraft<'_>, subject: Subject<'_>) -> Result<(), Box<Problem>> {
     let spec = &subject.draft.spec;
     let file = &curve.file;
     if let Some(axis) = file.axes.iter().find(|axis| !subject.has_axis(axis)) {
@@ -156,7 +160,7 @@ fn check_series(curve: &CurveDraft<'_>, subject: Subject<'_>) -> Result<(), Prob
         return Err(Problem::new(span, message).suggest(axis, spec.axis_names()).note(
             "name each column before x and y after an axis; if each series has its own columns, add their axis to \
              the [[curve]], as in `columns = \"method\"`",
-        ));
+        ).into());
     }
 
     let grid = grid::points(spec, Size::Paper);
@@ -167,7 +171,7 @@ fn check_series(curve: &CurveDraft<'_>, subject: Subject<'_>) -> Result<(), Prob
             match point.series.get(axis) {
                 None if !spec.is_partial_axis(axis) => {
                     let problem = Problem::new(*span, format!("this point has no `{axis}`"));
-                    return Err(problem.note(format!("allowed: {}", list(&known))));
+                    return Err(problem.note(format!("allowed: {}", list(&known))).into());
                 }
                 Some(value) if !known.contains(value) => {
                     // The heading of a wide file names the series.
@@ -181,7 +185,9 @@ fn check_series(curve: &CurveDraft<'_>, subject: Subject<'_>) -> Result<(), Prob
                     );
                     let known: Vec<String> = known.iter().map(Value::to_string).collect();
                     let known = known.iter().map(String::as_str);
-                    return Err(Problem::new(span, message).suggest(&value.to_string(), known));
+                    return Err(Problem::new(span, message)
+                        .suggest(&value.to_string(), known)
+                        .into());
                 }
                 _ => {}
             }
@@ -191,7 +197,9 @@ fn check_series(curve: &CurveDraft<'_>, subject: Subject<'_>) -> Result<(), Prob
                 "unknown series: experiment `{}` has no case {}",
                 spec.name, point.series
             );
-            return Err(Problem::new(*span, message).note("add that case, or delete the series"));
+            return Err(Problem::new(*span, message)
+                .note("add that case, or delete the series")
+                .into());
         }
     }
     Ok(())

@@ -24,7 +24,8 @@ impl Listing {
 
     pub(crate) fn fingerprint(&self) -> String {
         let digests = &Self::digests(&self.names) - &Self::digests(&self.outputs);
-        Vec::from_iter([NAMES.to_owned()].into_iter().chain(digests)).join(" ")
+        let words: Vec<_> = [NAMES.to_owned()].into_iter().chain(digests).collect();
+        words.join(" ")
     }
 
     /// Returns whether only the program's own output has appeared or gone since a fingerprint was taken.

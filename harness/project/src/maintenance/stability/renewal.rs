@@ -24,7 +24,7 @@ fn read(project: &Project, paper: &LoadedPaper, size: Size) -> Result<Option<Sta
     let mut table = Stability::read(&stability_table(project, size, slug))?;
     if let Some(table) = table.as_mut().filter(|table| !table.cells.is_empty()) {
         let earlier = measured_manifest(project, slug);
-        let manifests = Vec::from_iter([&*paper.manifest].into_iter().chain(&earlier));
+        let manifests: Vec<_> = [&*paper.manifest].into_iter().chain(&earlier).collect();
         stability::upgrade(table, &manifests, size, &measurements(project, size, slug)?);
     }
     Ok(table)

@@ -1,4 +1,4 @@
-"""The named runs, templates, examples and `--json` output of releases 0.13.0 and 0.14.0."""
+"""The named runs, templates, examples and `--json` output of releases 0.13.0 to 0.15.0."""
 
 import json
 import shlex
@@ -13,7 +13,7 @@ pytestmark = pytest.mark.usefixtures("fast_start")
 # Today's manifests lack the experiment of the first of these runs of 0.13.0, a method of the second, and an axis of the third.
 ORPHANS = ["all-tuned", "journal", "mine"]
 # The named runs of each release, apart from those that all have.
-RUNS = {"7228191b7": ORPHANS, "177e0c11d": ["tuned", "mine"]}
+RUNS = {"7228191b7": ORPHANS, "177e0c11d": ["tuned", "mine"], "9b7445170": ["tuned", "mine", "timed"]}
 PROJECTS = {"halving": "halving", "imported": "imported", "script": "script", "study": "examples/study"}
 
 
@@ -47,6 +47,17 @@ def test_a_named_run_exports_the_same_numbers(name):
     for table in ["cells.csv", "values.csv"]:
         old, new = rows(f"exported-{name}/{table}"), rows(f"now/{table}")
         assert old and old == [{column: row[column] for column in old[0]} for row in new]
+
+
+@pytest.mark.parametrize("revision", ["9b7445170"])
+def test_a_timed_run_keeps_its_times():
+    succeed("export timed now --format csv")
+    folders = ["exported-timed", "now"]
+    old, new = ([row["value"] for row in rows(f"{it}/values.csv") if row["metric"] == "seconds"] for it in folders)
+    assert old and old == new
+    succeed("export timed tex --format latex")
+    figures = [{file.name for file in Path(folder, "figures").iterdir()} for folder in ["latex-timed", "tex"]]
+    assert figures[0] and figures[0] <= figures[1]
 
 
 def test_the_latex_leaderboard_has_the_stored_scores():

@@ -1,9 +1,10 @@
 //! `stability --held-out` on a paper in Python. The library's tests cover each result and each wrong declaration.
 
 use std::fs;
-use std::process::Command;
+use std::process::{Command, Stdio};
 
 use crate::own_programs::Folder;
+use crate::programs_disturbed::wait_until;
 use crate::world::json;
 
 const MANIFEST: &str = r#"schema = 2
@@ -40,19 +41,17 @@ set = { copies = 3 }
 data = { iris = "mine.csv" }
 "#;
 
-/// Kills the program in the last cell, if a file outside its folder has the process id.
-const EXPERIMENT: &str = "import os
-import signal
+/// The last cell waits while the script is locked. Unlike a file or a variable, a lock is no input of the run.
+const EXPERIMENT: &str = "import fcntl
 from pathlib import Path
 
 import worker
 
 
 def rows(cell, copies):
-    switch = Path('../kill')
-    if copies == 3 and cell.replicate == 2 and switch.exists():
-        os.kill(int(switch.read_text()), signal.SIGKILL)
-        os._exit(1)
+    if copies == 3 and cell.replicate == 2:
+        with open(__file__) as script:
+            fcntl.flock(script, fcntl.LOCK_SH)
     lines = Path(cell.datasets['iris'], 'iris.csv').read_text().splitlines()
     cell.once(rows=copies * (len(lines) - 1))
 
@@ -227,27 +226,17 @@ fn a_killed_run_keeps_its_results_and_resumes() {
         "git init && git add paper.toml && git commit -m problems",
     );
 
-    // The shell writes its process id, which the program then takes over.
-    let command = folder.command(&[]);
-    let mut killed = Command::new("sh");
-    killed.current_dir(folder.path());
-    killed.envs(
-        command
-            .get_envs()
-            .filter_map(|(name, value)| Some((name, value?))),
-    );
-    killed.args([
-        "-c",
-        "echo $$ >../kill; exec \"$0\" stability --held-out --jobs 1",
-    ]);
-    let output = killed
-        .arg(command.get_program())
-        .output()
-        .expect("it starts");
-    assert_eq!(output.status.code(), None, "{output:?}");
-    fs::remove_file(folder.path().join("../kill")).expect("removed");
-
     let table = || fs::read_to_string(folder.path().join("reports/stability/held-out/halving.csv"));
+    let script = fs::File::open(folder.path().join("experiment.py")).expect("the script");
+    script.lock().expect("locked");
+    let mut command = folder.command(&["stability", "--held-out", "--jobs", "1"]);
+    command.stdout(Stdio::null()).stderr(Stdio::null());
+    let mut killed = command.spawn().expect("it starts");
+    wait_until(|| table().is_ok_and(|text| text.lines().count() > 1));
+    killed.kill().expect("killed");
+    assert_eq!(killed.wait().expect("a status").code(), None);
+    drop(script);
+
     let before = table().expect("the first result");
     assert_eq!(before.lines().count(), 2, "{before}");
     let (code, _, errors) = folder.run(&["stability", "--held-out"]);

@@ -127,7 +127,7 @@ fn alive(groups: &str) -> usize {
 }
 
 /// Waits up to a minute.
-fn wait_until(is_so: impl Fn() -> bool) {
+pub(crate) fn wait_until(is_so: impl Fn() -> bool) {
     let came = (0..6000).any(|_| {
         thread::sleep(Duration::from_millis(10));
         is_so()

@@ -267,6 +267,7 @@ fn keys_include_core_if_a_paper_depends_on_it() {
         "papers/beta/Cargo.toml",
         "harness-core = { path = \"../../harness/core\" }\n",
     );
+    tree.lock();
     let before = tree.facts();
     assert_eq!(before.papers[1].reached, ["harness-cell", "harness-core"]);
     tree.edit("harness/core/src/claims.rs", "holds", "is true");

@@ -464,7 +464,7 @@ fn an_undefined_statistic_gives_the_worst_value_with_a_reason() {
     assert_eq!(infinite, Measured::Number(f64::INFINITY));
 }
 
-fn untested(measured: Measured) -> String {
+fn untested(measured: &Measured) -> String {
     assert!(matches!(measured, Measured::Absent(_)), "{measured:?}");
     measured.reason()
 }
@@ -485,7 +485,7 @@ fn a_gap_in_a_bound_leaves_the_claim_untested_and_names_a_window() {
     let starts_late = |step| if step == 0 { f64::NAN } else { 1.0 };
     let all = (0.0, 1.0);
 
-    let reason = untested(measure(all, &|_| 1.5, &ends_early));
+    let reason = untested(&measure(all, &|_| 1.5, &ends_early));
     assert!(
         reason.contains("`z` is not a number from step 70"),
         "{reason}"
@@ -493,7 +493,7 @@ fn a_gap_in_a_bound_leaves_the_claim_untested_and_names_a_window() {
     assert!(reason.contains("`window = [0, 0.5]`"), "{reason}");
     assert_number(&measure((0.0, 0.5), &|_| 1.5, &ends_early), 0.5);
 
-    let reason = untested(measure(all, &|_| 1.5, &starts_late));
+    let reason = untested(&measure(all, &|_| 1.5, &starts_late));
     assert!(
         reason.contains("at step 0;") && reason.contains("[0.01, 1]"),
         "{reason}"
@@ -520,7 +520,7 @@ fn a_gap_in_the_x_of_a_slope_leaves_the_claim_untested() {
     };
     let cost = |step| if step <= 50 { step as f64 } else { f64::NAN };
     let runs = |_: &Cell| curves(&STEPS, &[("y", &|step| step as f64), ("z", &cost)]);
-    let reason = untested(measure_one(of(statistic), runs));
+    let reason = untested(&measure_one(of(statistic), runs));
     assert!(reason.contains("`window = [0.01, 0.5]`"), "{reason}");
 }
 
@@ -544,8 +544,8 @@ fn a_bound_at_zero_or_infinity_is_judged_by_what_it_says() {
     assert_eq!(against(true, 1e-300, 0.0), Measured::Number(infinite));
     assert_eq!(against(true, -1.0, 0.0), Measured::Number(-infinite));
     for (upper, bound) in [(true, infinite), (false, -infinite)] {
-        assert!(untested(against(upper, 1.0, bound)).contains("the test cannot fail"));
-        assert!(untested(against(upper, 1.0, -bound)).contains("`z` is infinite"));
+        assert!(untested(&against(upper, 1.0, bound)).contains("the test cannot fail"));
+        assert!(untested(&against(upper, 1.0, -bound)).contains("`z` is infinite"));
     }
     assert!(matches!(
         against(true, infinite, infinite),

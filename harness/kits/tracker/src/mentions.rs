@@ -230,7 +230,7 @@ mod tests {
         let real = found.existing.iter().map(|it| it.canonicalize().unwrap());
         let expected = ["data", "fold-1.csv", "my disk", "my disk/best"];
         assert_eq!(
-            BTreeSet::from_iter(real),
+            real.collect::<BTreeSet<_>>(),
             expected.map(|it| top.join(it)).into()
         );
         assert!(found.missing.contains(&root.join("../log")));

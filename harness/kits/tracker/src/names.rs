@@ -124,14 +124,14 @@ mod tests {
     #[test]
     fn other_languages_request_variables_by_name() {
         let text = r#"Sys.getenv("A"); getenv(name); os.getenv("SEEN"); get(ENV, "B", 1)"#;
-        assert_eq!(Vec::from_iter(requested_variables(text)), ["A", "B"]);
+        assert_eq!(requested_variables(text).collect::<Vec<_>>(), ["A", "B"]);
     }
 
     #[test]
     fn a_script_expands_named_variables() {
         let script = " # $COMMENT\necho $1 ${SIZE:-2}/$DATA_2.csv $(date) $_";
         assert_eq!(
-            Vec::from_iter(expanded_variables(script)),
+            expanded_variables(script).collect::<Vec<_>>(),
             ["SIZE", "DATA_2"]
         );
     }

@@ -128,8 +128,7 @@ fn a_mark_needs_a_citation_and_a_successor_that_takes_its_place() {
         let error = repository
             .open(&manifest)
             .load(&[])
-            .err()
-            .expect(message)
+            .expect_err(message)
             .to_string();
         assert!(
             error.contains(message) && error.contains("paper.toml:"),

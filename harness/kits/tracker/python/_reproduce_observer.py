@@ -811,6 +811,11 @@ class Traced:
     def __reduce__(self) -> str:
         return self.__name__
 
+    @property  # type: ignore[misc]
+    def __class__(self) -> type:
+        """Lets `isinstance` see a function, which libraries such as PyTorch require."""
+        return type(self.__wrapped__)
+
     def __call__(self, *arguments: "Any", **keywords: "Any") -> "Any":
         # While the interpreter exits, it sets the variables of modules to `None`.
         if not observer or (keywords and keywords.get("dir_fd") is not None):

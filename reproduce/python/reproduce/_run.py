@@ -139,7 +139,7 @@ def run(
     report = Path(judged.get("report") or Path(document["reports"], paper)).absolute()
     with tempfile.TemporaryDirectory() as folder:
         files = export(f"{name}/{paper}" if name else paper, folder, size=size, root=root)
-        tables = {file.stem: pl.read_parquet(file.read_bytes()) for file in files}
+        tables = {file.stem: pl.read_parquet(file.read_bytes()) for file in files if file.suffix == ".parquet"}
     cells, curves, scalars = tidy(tables["cells"], tables["values"])
     ids = [claim["id"] for claim in judged["claims"]]
     return Run(

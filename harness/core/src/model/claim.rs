@@ -125,7 +125,7 @@ pub struct Revision {
 pub struct Misreading {
     /// The passage that shows the mistake.
     pub source: String,
-    /// What that passage says instead.
+    /// The correct reading of that passage.
     pub because: String,
     /// The id of the claim that tests the correct reading.
     pub successor: String,

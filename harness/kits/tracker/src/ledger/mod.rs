@@ -24,7 +24,7 @@ const MAX_HASHED_BYTES: u64 = 256 << 20;
 /// The fingerprint of a file that a running or killed program has written. It matches any state.
 const BEING_WRITTEN: &str = "being written";
 
-/// What a program has found out about a name. The values are stored.
+/// The result of looking up a name. The values are stored.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 #[repr(u8)]
 enum Kind {
@@ -206,7 +206,7 @@ impl Ledger {
             return fingerprints.any(|old| !listing.matches(old));
         }
 
-        // A file that nobody has touched need not be read.
+        // An unmodified file need not be read.
         let identity = (kind == Kind::File).then(|| identity(&self.root.join(name)));
         let touched = fingerprints.filter(|old| {
             *old != BEING_WRITTEN && identity.as_ref().is_none_or(|now| !old.ends_with(now))

@@ -10,7 +10,7 @@ use crate::fingerprint::{stamp, variable};
 use crate::names::name_from;
 use crate::observed::Observed;
 
-/// What the program has done since the ledger was opened, by real path.
+/// File accesses since the ledger was opened, by real path.
 #[derive(Debug, Default)]
 pub(super) struct Session {
     /// The files that it has read, with their stamps at that time.
@@ -24,7 +24,7 @@ pub(super) struct Session {
 }
 
 impl Session {
-    /// Returns whether the program has found out if a file exists, as it does before it reuses its own earlier output.
+    /// Returns whether the program has checked if a file exists, as it does before it reuses its own earlier output.
     fn has_probed(&self, file: &Path) -> bool {
         file.ancestors().take(2).any(|it| self.probed.contains(it))
     }

@@ -181,7 +181,7 @@ impl Table {
         stamps
     }
 
-    /// Returns the first root seed from `declared` on that no run has used, so that nobody has seen its numbers.
+    /// Returns the first root seed from `declared` on that no run has used, so that its results are still unknown.
     pub(crate) fn unused_seed(&self, declared: u64) -> u64 {
         let stamps = self.0.digests.values();
         let seeds = stamps.filter_map(|text| Some(Stamp::decode(text)?.0));

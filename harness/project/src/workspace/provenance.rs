@@ -129,17 +129,21 @@ pub(crate) fn cpu() -> String {
 }
 
 /// Names the first processor in the text of `/proc/cpuinfo`. Arm processors have only numeric codes.
+///
+/// Virtual machines give several generations one name, such as `AMD EPYC`, so the family and model follow it.
 pub(crate) fn cpu_in(text: &str) -> Option<String> {
     let field = |name: &str| {
-        let value = text.lines().find_map(|line| line.strip_prefix(name))?;
-        Some(value.trim_start_matches([' ', '\t', ':']))
+        let mut pairs = text.lines().filter_map(|line| line.split_once(':'));
+        pairs.find_map(|(key, value)| (key.trim() == name).then(|| value.trim()))
     };
-    match (field("CPU implementer"), field("CPU part")) {
-        (Some(implementer), Some(part)) => {
-            Some(format!("Arm implementer {implementer} part {part}"))
-        }
-        _ => field("model name").map(str::to_owned),
+    if let Some((implementer, part)) = field("CPU implementer").zip(field("CPU part")) {
+        return Some(format!("Arm implementer {implementer} part {part}"));
     }
+    let name = field("model name")?;
+    Some(match field("cpu family").zip(field("model")) {
+        Some((family, model)) => format!("{name} (family {family} model {model})"),
+        None => name.to_owned(),
+    })
 }
 
 /// Asks macOS for the processor's name.
@@ -177,6 +181,11 @@ mod tests {
     fn processors_are_told_apart_on_both_architectures() {
         let x86 = "model\t\t: 1\nmodel name\t: AMD EPYC 7B13\n";
         assert_eq!(cpu_in(x86).as_deref(), Some("AMD EPYC 7B13"));
+        let virtual_machine = "cpu family\t: 26\nmodel\t\t: 2\nmodel name\t: AMD EPYC\n";
+        assert_eq!(
+            cpu_in(virtual_machine).as_deref(),
+            Some("AMD EPYC (family 26 model 2)")
+        );
         let arm = "CPU implementer\t: 0x41\nCPU variant\t: 0x1\nCPU part\t: 0xd40\n";
         assert_eq!(
             cpu_in(arm).as_deref(),

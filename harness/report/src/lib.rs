@@ -65,7 +65,8 @@ pub use harness_formats::stored::read_runs;
 pub use harness_formats::summaries::{FigureKind, FigureRow, Summary, TableRow, TableRows};
 pub use harness_formats::tidy::{frame_as_csv, tidy_frame};
 pub use index::{
-    Card, IndexEntry, OtherReports, Overview, PaperList, card_result, cards, claims_page, topics,
+    BeforeReading, Card, IndexEntry, OtherReports, Overview, PaperList, card_result, cards,
+    claims_page, topics,
 };
 pub use json::json_number;
 pub use kind::{PaperReport, ReportKind, ReportNames};

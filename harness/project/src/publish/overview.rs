@@ -9,8 +9,8 @@ use anyhow::{Context as _, Result};
 use harness_core::Size;
 use harness_core::manifest::{Quantity, Sentence};
 use harness_report::{
-    IndexEntry, OtherReports, Overview, PaperList, ParquetTable, Provenance, Report, SeedsByPaper,
-    is_free_for_page, parquet_as_csv, splice, write_atomically,
+    BeforeReading, IndexEntry, OtherReports, Overview, PaperList, ParquetTable, Provenance, Report,
+    SeedsByPaper, is_free_for_page, parquet_as_csv, read_if_present, splice, write_atomically,
 };
 use harness_scheduler::par_map;
 
@@ -47,7 +47,7 @@ pub(crate) fn overview(project: &Project, check: bool) -> Result<Vec<PathBuf>> {
             seeds.insert(entry.manifest.paper.slug.clone(), judged);
         }
     }
-    let list = PaperList::new(&entries, &seeds);
+    let list = PaperList::new(&entries, &seeds).compared_with(before_reading(project)?);
 
     let [index, claims_page] = list.pages(&other_reports(project, &papers)?)?;
     let mut files = vec![
@@ -138,6 +138,15 @@ fn other_reports(project: &Project, papers: &[LoadedPaper]) -> Result<OtherRepor
         links: links.collect(),
         has_performance: reports.join("performance/README.md").is_file(),
         limits: read_page(&project.root.join("papers/LIMITS.md"))?,
+    })
+}
+
+/// Reads the results that papers had before we read their texts, if the project has recorded any.
+fn before_reading(project: &Project) -> Result<BeforeReading> {
+    let path = project.root.join("reports/stability/before-reading.csv");
+    Ok(match read_if_present(&path)? {
+        Some(bytes) => BeforeReading::parse(&path, &bytes)?,
+        None => BeforeReading::default(),
     })
 }
 

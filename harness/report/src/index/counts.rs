@@ -3,16 +3,17 @@
 use std::collections::BTreeMap;
 
 use harness_core::claims::{Basis, Holds, MainTests, Revised, Verdict};
-use harness_core::manifest::Setting;
+use harness_core::manifest::{Manifest, Setting};
 use minijinja::{Value, context};
 
+use super::BeforeReading;
 use crate::held_out::Summary;
 use crate::page::{is_matched, sources};
 use crate::published::{count_agreements, noun};
 use crate::results::Results;
 
 /// Returns the counts of sources, statements, main claims, published numbers, second runs and held-out problems.
-pub(super) fn counts(papers: &[&Results<'_>]) -> Value {
+pub(super) fn counts(papers: &[&Results<'_>], before_reading: &BeforeReading) -> Value {
     let conclusions: Vec<_> = papers.iter().map(|results| results.conclusion()).collect();
     let statements = conclusions
         .iter()
@@ -46,6 +47,7 @@ pub(super) fn counts(papers: &[&Results<'_>]) -> Value {
         figure_results => count_agreements(&figures, |_| String::new()),
         papers => papers.len(),
         full_texts => resting_on(Basis::FullText),
+        read_later => before_reading.counts(papers),
         recalled => resting_on(Basis::Recalled),
         results => statements.count(),
         tested => tested.count(),
@@ -54,6 +56,17 @@ pub(super) fn counts(papers: &[&Results<'_>]) -> Value {
         matched => matches.iter().filter(|is_matched| **is_matched).count(),
         ..context! { ..main_tests(papers), ..second_runs(papers), ..problems(papers) }
     }
+}
+
+/// Returns whether we have read the paper itself.
+pub(super) fn has_full_text(manifest: &Manifest) -> bool {
+    manifest.paper.basis.contains(&Basis::FullText)
+}
+
+/// Names an answer, with its reservations.
+pub(super) fn answer_name(answer: Holds, is_plain: bool) -> String {
+    let reserved = if is_plain { "" } else { ", with reservations" };
+    format!("{}{reserved}", answer.name())
 }
 
 /// Counts the revised main claims: in all, in the authors' experiments, and among our own and the retired ones.
@@ -142,8 +155,7 @@ pub(super) fn legend(papers: &[&Results<'_>]) -> Value {
             Holds::NotTestedAsPublished => ("➖", "We could not test the main result."),
             Holds::NotTested => ("➖", "No main claim was tested."),
         };
-        let reserved = if is_plain { "" } else { ", with reservations" };
-        context! { answer => format!("{sign} {}{reserved}", answer.name()), count, meaning }
+        context! { answer => format!("{sign} {}", answer_name(answer, is_plain)), count, meaning }
     });
     rows.collect()
 }

@@ -1,11 +1,11 @@
 //! Pages with scope, revisions and published numbers, and pages of a manifest that documents nothing.
 
-use harness_core::claims::{Measured, Measurement, RowKind, judge_at};
+use harness_core::claims::{Basis, Measured, Measurement, RowKind, judge_at};
 use harness_core::manifest::{Manifest, parse};
 use harness_core::{Axes, RunTable};
 use harness_report::{
-    Context, Files, IndexEntry, Origin, Overview, PaperList, PaperReport, Report, Results,
-    SeedsByPaper, search,
+    BeforeReading, Context, Files, IndexEntry, Origin, Overview, PaperList, PaperReport, Report,
+    Results, SeedsByPaper, search,
 };
 use harness_tools::insta;
 
@@ -121,6 +121,43 @@ fn a_benchmark_is_listed_apart_and_enters_no_count() {
     let [without, with] = [&entries[..2], &entries].map(|some| PaperList::new(some, &seeds));
     assert_eq!(with.limits().unwrap(), without.limits().unwrap());
     assert!(with.folders().unwrap().contains("## Benchmarks"));
+}
+
+#[test]
+fn unread_papers_are_marked_and_read_ones_are_compared_with_their_earlier_results() {
+    let mark = r#"tolerance = "Rounding."
+misread = { source = "Lemma 2", because = "The lemma bounds the mean.", successor = "C3" }"#;
+    let statement =
+        "\n[[statement]]\nsays = \"It falls.\"\ncentral = true\nclaims = [\"C1\", \"C3\"]\n";
+    let text = include_str!("fixtures/descent.toml").replace(r#"tolerance = "Rounding.""#, mark);
+    let [mut read, mut unread] =
+        [(); 2].map(|()| parse("descent.toml", &(text.clone() + statement)).unwrap());
+    (read.paper.featured, unread.paper.featured) = (Some(1), Some(2));
+    read.paper.basis = vec![Basis::FullText];
+    unread.paper.slug = "unread".into();
+    let entries = [&read, &unread].map(|manifest| IndexEntry {
+        manifest,
+        results: [(SIZE, results(manifest))].into(),
+        provenance: None,
+    });
+
+    let seeds = SeedsByPaper::new();
+    let list = |answer: &str| {
+        let table = format!(
+            "paper,answer,passed,failed\ndescent,\"{answer}\",C3 deleted,C1\nunread,No,C1,\n"
+        );
+        let earlier = BeforeReading::parse("before.csv".as_ref(), table.as_bytes()).unwrap();
+        PaperList::new(&entries, &seeds).compared_with(earlier)
+    };
+    let limits = list("Perhaps").limits().unwrap();
+    let counts =
+        "0 of 2 passed and 1 of 1 failed main tests had misread the paper, and changed 1 answer.";
+    assert!(limits.contains(counts), "{limits}");
+    let same = list(results(&read).conclusion().answer.name());
+    assert!(same.limits().unwrap().contains("changed 0 answers"));
+
+    let table = same.overview(Overview::Papers).unwrap();
+    assert!(table.contains("(`descent`)") && table.contains("(`unread`, *text not read*)"));
 }
 
 #[test]

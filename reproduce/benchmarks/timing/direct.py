@@ -12,14 +12,16 @@ import json
 import statistics
 import sys
 import timeit
+import warnings
 from collections.abc import Callable
 
 from problem import Array, Problem, load
+from sklearn.exceptions import ConvergenceWarning
 from solvers import ITERATIVE, RESTARTED
 
 LEVEL = 1e-6
 CHECKPOINTS = sorted({round(10 ** (index / 20)) for index in range(74)})
-REPEATS = 31
+REPEATS = 7
 
 
 class Done(Exception):
@@ -42,13 +44,20 @@ def solve(method: str, problem: Problem, steps: int) -> Array:
     return last[0]
 
 
+def time_warm(run: Callable[[], Array]) -> float:
+    """Returns the seconds of a second call, because the previous solver has displaced this one from the CPU's caches."""
+    return timeit.repeat(run, number=1, repeat=2)[-1]
+
+
 def main() -> None:
+    # The starter does not print these either.
+    warnings.simplefilter("ignore", ConvergenceWarning)
     problem, minimum = load("synthetic", float(sys.argv[2]), int(sys.argv[1]))
     runs: dict[str, Callable[[], Array]] = {}
     for method in [*ITERATIVE, *RESTARTED]:
         steps = next(k for k in CHECKPOINTS if problem.value(solve(method, problem, k)) - minimum <= LEVEL)
         runs[method] = functools.partial(solve, method, problem, steps)
-    rounds = [{method: timeit.timeit(run, number=1) for method, run in runs.items()} for _ in range(REPEATS)]
+    rounds = [{method: time_warm(run) for method, run in runs.items()} for _ in range(REPEATS)]
     print(json.dumps({method: statistics.median(times[method] for times in rounds) for method in runs}))
 
 

@@ -17,7 +17,7 @@ import statistics
 import subprocess
 import sys
 import tempfile
-from collections import Counter
+from collections import Counter, defaultdict
 from collections.abc import Iterator
 from dataclasses import dataclass, replace
 from pathlib import Path
@@ -30,6 +30,7 @@ HERE = Path(__file__).parent
 BASELINE = "lbfgs"
 REPEATS = 10
 RATE_RUNS = 100
+STARTER_ROUNDS = 7
 # The default of benchopt is one repetition, which would make it less precise.
 BENCHOPT_REPETITIONS = 5
 LEVEL = 1e-6
@@ -121,13 +122,20 @@ def starter(bench: Bench) -> None:
     code = lasso.folder / "experiment.py"
     code.write_text(code.read_text().replace('cell.seeds["data"]', str(bench.seed)))
 
-    output, _ = lasso.call([bench.program, "run", f"--time={bench.runs}" if bench.runs else "--time", "--json"])
-    rows = [row for row in json.loads(output)["papers"][0]["table"] if row["metric"] == "seconds-needed"]
-    for penalty in sorted({row["axis.penalty"] for row in rows}):
-        direct = json.loads(lasso.call([sys.executable, "direct.py", str(bench.seed), str(penalty)])[0])
-        for method, ours in [(row["axis.method"], row["median"]) for row in rows if row["axis.penalty"] == penalty]:
-            times = f"{1e3 * ours:.2f} ms, and {1e3 * direct[method]:.2f} ms directly"
-            print(f"starter: {method} at penalty {penalty}: {times} ({ours / direct[method] - 1:+.1%})")
+    # The speed of a virtual machine drifts within a minute, so the two measurements take short turns.
+    pairs: defaultdict[tuple[float, str], list[tuple[float, float]]] = defaultdict(list)
+    for _ in range(bench.runs or REPEATS):
+        output, _ = lasso.call([bench.program, "run", f"--time={STARTER_ROUNDS}", "--json"])
+        rows = [row for row in json.loads(output)["papers"][0]["table"] if row["metric"] == "seconds-needed"]
+        for penalty in {row["axis.penalty"] for row in rows}:
+            direct = json.loads(lasso.call([sys.executable, "direct.py", str(bench.seed), str(penalty)])[0])
+            for row in [row for row in rows if row["axis.penalty"] == penalty]:
+                pairs[penalty, row["axis.method"]].append((row["median"], direct[row["axis.method"]]))
+
+    for (penalty, method), turns in sorted(pairs.items()):
+        ours, directly = (1e3 * statistics.median(times) for times in zip(*turns))
+        times = f"{ours:.2f} ms, and {directly:.2f} ms directly"
+        print(f"starter: {method} at penalty {penalty}: {times} ({ours / directly - 1:+.1%})")
 
 
 def evaluation(bench: Bench) -> None:

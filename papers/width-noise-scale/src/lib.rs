@@ -3,7 +3,9 @@
 
 mod deep;
 mod experiments;
+mod figure_1;
 mod mnist;
+mod momentum;
 pub mod network;
 mod sparse;
 mod statistics;
@@ -13,15 +15,21 @@ pub mod tasks;
 use harness_cell::{Paper, Runner};
 
 use crate::experiments::{BestRate, LearningRateSweep};
+use crate::figure_1::BatchSearch;
 use crate::mnist::NoiseSweep;
 
 /// The paper's manifest and experiments.
 pub static PAPER: Paper = Paper {
     slug: "width-noise-scale",
-    manifest: include_str!("../paper.toml"),
+    manifest: concat!(
+        include_str!("../paper.toml"),
+        "\n#:file manifest/figures.toml\n",
+        include_str!("../manifest/figures.toml")
+    ),
     experiments: &[
         Runner::with_setup::<LearningRateSweep, BestRate>("sweep"),
         Runner::of::<NoiseSweep>("mnist"),
+        Runner::of::<BatchSearch>("figure-1"),
     ],
     checks: statistics::CUSTOM_STATISTICS,
 };

@@ -20,10 +20,10 @@ use crate::sparse::{Classifier, SparseImage, SparseNetwork};
 use crate::sweep::plateau_centre;
 use crate::tasks::place_of_largest as argmax;
 
-const DATASET: &str = "mnist";
+pub(crate) const DATASET: &str = "mnist";
 
 /// σ0², the variance of the initial weights times their layer's fan-in.
-const VARIANCE: f64 = 2.0;
+pub(crate) const VARIANCE: f64 = 2.0;
 
 /// Accuracies within this distance of the best belong to the plateau: two standard errors of 10,000 test images.
 const PLATEAU_TOLERANCE: f64 = 0.005;
@@ -172,9 +172,9 @@ impl Experiment for NoiseSweep {
 }
 
 /// The training and test images.
-struct Split {
-    training: Vec<SparseImage>,
-    test: Vec<SparseImage>,
+pub(crate) struct Split {
+    pub(crate) training: Vec<SparseImage>,
+    pub(crate) test: Vec<SparseImage>,
 }
 
 /// The results of a sweep, with one entry per learning rate.

@@ -232,7 +232,7 @@ impl SparseNetwork {
 
 /// Computes y ← y + a·x.
 #[inline(always)]
-fn add_scaled(y: &mut [Lanes], a: f32, x: &[Lanes]) {
+pub(crate) fn add_scaled(y: &mut [Lanes], a: f32, x: &[Lanes]) {
     for (y, x) in y.as_flattened_mut().iter_mut().zip(x.as_flattened()) {
         *y += a * x;
     }

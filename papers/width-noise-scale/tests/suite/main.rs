@@ -205,6 +205,23 @@ fn statistics_of_made_up_sweeps_are_known() {
     near(&[value("last-gain", &widths)], &[0.1], 1e-12);
 }
 
+/// The manifest and the fact sheet quote these exponents of the paper's points.
+#[test]
+fn the_published_optima_have_the_exponents_that_we_quote() {
+    let path = concat!(env!("CARGO_MANIFEST_DIR"), "/published/figure-1.csv");
+    let table = std::fs::read_to_string(path).unwrap();
+    let logarithm = |text: &str| libm::log(text.parse().unwrap());
+    let rows = table
+        .lines()
+        .skip(1)
+        .map(|row| row.split_once(',').unwrap());
+    let points: Vec<_> = rows.map(|(x, y)| (logarithm(x), logarithm(y))).collect();
+
+    let slope = |points: &[_]| harness_numerics::line::fit_line(points).unwrap().slope;
+    assert!((slope(&points) - 0.66).abs() < 0.006);
+    assert!((slope(&[points[0], points[2], points[4]]) - 0.70).abs() < 0.006);
+}
+
 #[test]
 fn nonsense_is_refused_by_name() {
     refuses_nonsense(
@@ -213,7 +230,7 @@ fn nonsense_is_refused_by_name() {
             ("inputs", &[0.0, 1.0, 1e5]),
             ("examples", &[0.0, 1.5]),
             ("tests", &[0.0, 1.5]),
-            ("epochs", &[0.0, 15.0]),
+            ("epochs", &[0.0, 1.5]),
             ("width", &[0.0, 1.5]),
             ("hidden-layers", &[0.0, 1.5]),
             ("variance", &[0.0, -1.0]),
@@ -225,17 +242,22 @@ fn nonsense_is_refused_by_name() {
             ("centre", &[0.0, -1.0]),
             ("growth", &[0.0, -1.0]),
             ("central-epochs", &[0.0, -1.0]),
+            ("learning-rate", &[0.0, -1.0]),
+            ("smallest-batch", &[1.0, 2.5]),
+            ("batch-sizes", &[0.0, 1.5]),
         ],
     );
 }
 
 #[test]
-fn a_synthetic_sweep_refuses_unequal_batches() {
+fn a_synthetic_sweep_refuses_unequal_batches_and_tenths() {
     let point = harness_testkit::run(&PAPER, "standard", &[]).cell.axes;
     let runner = PAPER.runner("sweep").expect("it is there");
-    let refusal = (runner.validate)(&point.with("batch", 3), Some("rates"));
-    assert_eq!(
-        refusal.err().and_then(|error| error.axis).as_deref(),
-        Some("batch")
-    );
+    for (axis, value) in [("batch", 3), ("epochs", 15)] {
+        let refusal = (runner.validate)(&point.clone().with(axis, value), Some("rates"));
+        assert_eq!(
+            refusal.err().and_then(|error| error.axis).as_deref(),
+            Some(axis)
+        );
+    }
 }

@@ -17,7 +17,7 @@ use crate::rank_one::{self, Paths as IndependentRuns, Problem};
 use crate::training::{Method, Training};
 
 /// The number of training images. The other 389 form the test set.
-pub(crate) const TRAINING_IMAGES: usize = 1408;
+const TRAINING_IMAGES: usize = 1408;
 /// The number of digit classes.
 pub(crate) const CLASSES: usize = 10;
 

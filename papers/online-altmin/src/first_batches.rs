@@ -1,4 +1,4 @@
-//! The paper's Figure 1: test accuracy over the first mini-batches, with two hidden ReLU layers.
+//! Figure 1 with AM-mem, on 10,000 MNIST images, for learning rates that are tuned for the short run.
 
 use harness_cell::ranges::{BoundedInt, Positive};
 use harness_cell::{CellContext, CellResult, Experiment};
@@ -8,17 +8,16 @@ use kit_training::{Batch, Batches, Examples};
 use serde::Deserialize;
 
 use crate::altmin::CodeSteps;
-use crate::experiments::{CLASSES, TRAINING_IMAGES};
+use crate::experiments::CLASSES;
+use crate::mnist::{BATCH_SIZE, PIXEL_DEVIATION, PIXEL_MEAN};
 use crate::network::{Network, Start as Initialisation, Units as Activation};
 use crate::training::{self, Training};
 
-/// The paper's batch size.
-const BATCH_SIZE: usize = 200;
+/// The number of training images. The others form the test set.
+const TRAINING_IMAGES: usize = 8000;
 
 #[derive(Clone, Copy, Debug, Deserialize)]
-#[serde(rename_all = "kebab-case")]
 enum Images {
-    Digits,
     #[serde(rename = "mnist-10k")]
     Mnist,
 }
@@ -26,16 +25,7 @@ enum Images {
 impl Images {
     const fn name(self) -> &'static str {
         match self {
-            Self::Digits => "digits",
             Self::Mnist => "mnist-10k",
-        }
-    }
-
-    /// Returns the number of training images, and the mean and standard deviation of all pixels.
-    const fn count_and_moments(self) -> (usize, f64, f64) {
-        match self {
-            Self::Digits => (TRAINING_IMAGES, 4.88, 6.02),
-            Self::Mnist => (8000, 0.1307, 0.3081),
         }
     }
 }
@@ -89,13 +79,12 @@ impl Experiment for FirstBatches {
     }
 
     fn run(&self, cell: &CellContext<'_>) -> CellResult {
-        let (count, mean, deviation) = self.images.count_and_moments();
         let images = Labelled::of(cell.dataset(self.images.name())?, 1.0);
         let order = shuffled(images.rows(), &mut cell.stream("images")?);
-        let training_set = images.select(&order[..count]);
-        let test_set = images.select(&order[count..]);
-        let inputs = standardise(&training_set.inputs, mean, deviation);
-        let test_inputs = standardise(&test_set.inputs, mean, deviation);
+        let training_set = images.select(&order[..TRAINING_IMAGES]);
+        let test_set = images.select(&order[TRAINING_IMAGES..]);
+        let inputs = standardise(&training_set.inputs);
+        let test_inputs = standardise(&test_set.inputs);
         let examples = Examples {
             width: images.width,
             inputs: &inputs,
@@ -106,7 +95,7 @@ impl Experiment for FirstBatches {
         let rng = &mut cell.stream("weights")?;
         let network = Network::random(widths, Activation::Relu, Initialisation::Uniform, rng);
 
-        let mut batches = Batches::of_epochs(count, BATCH_SIZE);
+        let mut batches = Batches::of_epochs(TRAINING_IMAGES, BATCH_SIZE);
         let mut batch = Batch::default();
         let rng = &mut cell.stream("order")?;
         cell.run_steps(
@@ -125,9 +114,9 @@ impl Experiment for FirstBatches {
     }
 }
 
-fn standardise(pixels: &[f64], mean: f64, deviation: f64) -> Vec<f32> {
+fn standardise(pixels: &[f64]) -> Vec<f32> {
     pixels
         .iter()
-        .map(|x| ((x - mean) / deviation) as f32)
+        .map(|x| ((x - PIXEL_MEAN) / PIXEL_DEVIATION) as f32)
         .collect()
 }

@@ -1,4 +1,4 @@
-//! The paper's Figure 2: epochs of MNIST with two hidden ReLU layers, online and offline.
+//! Figure 2: epochs of MNIST with two hidden ReLU layers, online and offline.
 
 use harness_cell::ranges::{AtLeastOne, BoundedInt, Positive};
 use harness_cell::{CellContext, CellResult, Dataset, Experiment, Outcome};
@@ -18,9 +18,9 @@ use crate::trainer::{Rule, Trainer};
 pub(crate) const BATCH_SIZE: usize = 200;
 
 /// The mean of MNIST's pixels, on a scale from 0 to 1.
-const PIXEL_MEAN: f64 = 0.1307;
+pub(crate) const PIXEL_MEAN: f64 = 0.1307;
 /// Their standard deviation.
-const PIXEL_DEVIATION: f64 = 0.3081;
+pub(crate) const PIXEL_DEVIATION: f64 = 0.3081;
 
 #[derive(Clone, Copy, Debug, Deserialize)]
 #[serde(rename_all = "kebab-case")]

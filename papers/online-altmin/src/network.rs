@@ -26,8 +26,6 @@ pub enum Units {
     Tanh,
     /// 1 for z > 0 and −1 otherwise, with the derivative of tanh as a surrogate.
     Step,
-    /// The same step function with its true derivative, 0.
-    FlatStep,
 }
 
 impl Units {
@@ -48,7 +46,6 @@ impl Units {
                 let smooth = z.tanh();
                 (sign(z), T::ONE - smooth * smooth)
             }),
-            Self::FlatStep => map_activation(z, values, derivatives, |z| (sign(z), T::ZERO)),
         }
     }
 }

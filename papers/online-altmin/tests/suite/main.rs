@@ -200,10 +200,9 @@ fn layers_may_be_fitted_in_any_order() {
 }
 
 #[test]
-fn hidden_weights_stay_without_code_steps_and_without_slopes() {
+fn hidden_weights_stay_without_code_steps() {
     let hidden = |units, steps| norm(&alternated(units, steps).gradient[..15]);
     near(&[hidden(Units::Tanh, CodeSteps::NONE)], &[0.0], 0.0);
-    near(&[hidden(Units::FlatStep, CodeSteps::RELEASED)], &[0.0], 0.0);
     assert!(hidden(Units::Step, CodeSteps::RELEASED) > 0.0);
 }
 

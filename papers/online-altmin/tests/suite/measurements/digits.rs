@@ -86,7 +86,6 @@ impl Split {
     }
 
     fn assert_first_batches(&self, axes: &str, mut training: Training<f32>) {
-        // The digits start their second epoch with the eighth batch.
         let checkpoints = [2, 4, 6, 8, 10];
         let metrics = self.cells.run("first-batches", axes, &checkpoints);
         let test = self.select(&self.test);
@@ -173,16 +172,6 @@ fn the_cosine_is_the_smallest_of_the_hidden_layers_after_one_epoch() {
             .run("direction", &axes, &[])
             .assert("cosine", first.min(second));
     }
-}
-
-#[test]
-fn the_first_batches_of_digits_are_standardised_and_reshuffled() {
-    let split = Split::digits([4.88, 6.02]);
-    let network = split.network(&[64, 8, 8, 10], Units::Relu, Start::Uniform);
-    split.assert_first_batches(
-        "images=digits method=altmin width=8 step-size=0.2 code-step=0.3",
-        Training::am_adam(network, CodeSteps::released(200, 8), 0.2),
-    );
 }
 
 #[test]

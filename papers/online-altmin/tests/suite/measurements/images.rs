@@ -41,7 +41,11 @@ impl Mnist {
     pub(super) const TRAINING_IMAGES: usize = 1150;
 
     pub(super) fn new() -> Self {
-        let rows = synthetic_rows(1610);
+        Self::with_rows(1610)
+    }
+
+    pub(super) fn with_rows(count: usize) -> Self {
+        let rows = synthetic_rows(count);
         let cells = Cells::new(&PAPER)
             .with_rows("mnist", &rows)
             .with_tolerance(1e-5, 0.0);

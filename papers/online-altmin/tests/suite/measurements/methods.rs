@@ -110,12 +110,11 @@ fn the_exact_offline_method_solves_every_hidden_layer_and_takes_ten_output_steps
 }
 
 #[test]
-fn step_activations_are_signs_with_the_derivative_of_tanh_or_none() {
+fn step_activations_are_signs_with_the_derivative_of_tanh() {
     let codes = [-1.3, 0.0, 0.02, 0.7];
     let surrogate = codes.map(|z| 1.0 / (cosh(z) * cosh(z)));
     for (units, values, derivatives) in [
         (Units::Step, [-1.0, -1.0, 1.0, 1.0], surrogate),
-        (Units::FlatStep, [-1.0, -1.0, 1.0, 1.0], [0.0; 4]),
         (Units::Relu, [0.0, 0.0, 0.02, 0.7], [0.0, 0.0, 1.0, 1.0]),
     ] {
         let mut layer = Layer {

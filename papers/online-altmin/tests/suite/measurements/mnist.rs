@@ -1,4 +1,4 @@
-//! The runner `mnist-epochs`, against training in double precision on undivided batches.
+//! The runners `mnist-epochs` and `figure-1`, against training in double precision on undivided batches.
 
 use harness_numerics::random::shuffle;
 use kit_optimisers::{Adam, Betas, descend};
@@ -130,4 +130,27 @@ fn offline_methods_take_one_step_per_epoch() {
 #[test]
 fn validation_images_lie_between_the_training_and_test_images() {
     assert_matches(&Mnist::new(), "adam", Rule::Adam, 200, "validation");
+}
+
+#[test]
+fn figure_1_is_scored_on_the_test_images_after_each_batch() {
+    let mnist = Mnist::new();
+    for (method, rule) in [
+        ("sgd", Rule::Sgd),
+        ("adam", Rule::Adam),
+        ("frozen", Rule::Frozen),
+        ("altmin", Rule::AmAdam(200)),
+    ] {
+        let axes = format!("method={method} width={WIDTH} step-size=0.04");
+        let metrics = mnist.cells.run("figure-1", &axes, &[1, 2, 3]);
+
+        let mut learner = Learner::new(&mnist);
+        let order = shuffled(Mnist::TRAINING_IMAGES, &mut mnist.cells.stream("order"));
+        for (step, batch) in (1..=3).zip(order.chunks(200)) {
+            learner.update(rule, 0.04, &mnist.select(batch));
+            let score = mnist.held_out("test").score(&learner.network);
+            metrics.assert_at(step, "loss", score.loss);
+            metrics.assert_at(step, "accuracy", score.accuracy);
+        }
+    }
 }

@@ -2,6 +2,7 @@
 //!
 //! A test draws its data and its batches from the same random streams as the cell.
 
+mod binary;
 mod digits;
 mod images;
 mod methods;

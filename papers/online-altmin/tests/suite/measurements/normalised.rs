@@ -9,7 +9,7 @@ use rand_chacha::ChaCha8Rng;
 
 use super::images::{CLASSES, Images, Mnist, PIXELS, Score};
 
-const WIDTH: usize = 5;
+pub(super) const WIDTH: usize = 5;
 const STEP_SIZE: f64 = 0.05;
 
 fn mean(values: &[f64]) -> f64 {
@@ -36,7 +36,13 @@ fn relu(values: &[f64]) -> Vec<f64> {
     values.iter().map(|z| z.max(0.0)).collect()
 }
 
-struct Layer {
+/// Turns the gradient of ReLU(z) into that of z.
+fn relu_backward(z: &[f64], gradient: &[f64]) -> Vec<f64> {
+    let pairs = z.iter().zip(gradient);
+    pairs.map(|(z, g)| f64::from(*z > 0.0) * g).collect()
+}
+
+pub(super) struct Layer {
     inputs: usize,
     is_normalised: bool,
     /// Each unit's weights, followed by its bias and its gain.
@@ -47,7 +53,12 @@ struct Layer {
 }
 
 impl Layer {
-    fn new(inputs: usize, width: usize, is_normalised: bool, rng: &mut ChaCha8Rng) -> Self {
+    pub(super) fn new(
+        inputs: usize,
+        width: usize,
+        is_normalised: bool,
+        rng: &mut ChaCha8Rng,
+    ) -> Self {
         let mut units = vec![[vec![0.0; inputs + 1], vec![1.0]].concat(); width];
         for index in 0..inputs + usize::from(!is_normalised) {
             for unit in &mut units {
@@ -71,7 +82,7 @@ impl Layer {
     }
 
     /// Returns the outputs. As in PyTorch, every pass in training updates the running moments.
-    fn forward(&mut self, x: &[f64], is_training: bool) -> Vec<f64> {
+    pub(super) fn forward(&mut self, x: &[f64], is_training: bool) -> Vec<f64> {
         let (n, width) = (self.inputs, self.units.len());
         let mut y = vec![0.0; x.len() / n * width];
         for (j, unit) in self.units.iter().enumerate() {
@@ -93,10 +104,10 @@ impl Layer {
         y
     }
 
-    /// Stores the gradient of the parameters, and returns that of z, where x = ReLU(z).
+    /// Stores the gradient of the parameters, and returns that of x.
     fn backward(&mut self, x: &[f64], dy: &[f64]) -> Vec<f64> {
         let (n, width) = (self.inputs, self.units.len());
-        let mut dz = vec![0.0; x.len()];
+        let mut dx = vec![0.0; x.len()];
         self.gradients.clear();
         for (j, unit) in self.units.iter().enumerate() {
             let mut du: Vec<f64> = dy.chunks(width).map(|dy| dy[j]).collect();
@@ -116,15 +127,15 @@ impl Layer {
 
             for (index, &x) in x.iter().enumerate() {
                 gradient[index % n] += du[index / n] * x;
-                dz[index] += f64::from(x > 0.0) * du[index / n] * unit[index % n];
+                dx[index] += du[index / n] * unit[index % n];
             }
             self.gradients.push(gradient);
         }
-        dz
+        dx
     }
 
     /// Backpropagates the mean squared distance from the outputs to the codes.
-    fn squared_error(&mut self, x: &[f64], codes: &[f64]) -> Vec<f64> {
+    pub(super) fn squared_error(&mut self, x: &[f64], codes: &[f64]) -> Vec<f64> {
         let mut dy = self.forward(x, true);
         for (y, z) in dy.iter_mut().zip(codes) {
             *y = 2.0 * (*y - z) / codes.len() as f64;
@@ -133,14 +144,18 @@ impl Layer {
     }
 
     /// Backpropagates the mean cross-entropy.
-    fn cross_entropy(&mut self, x: &[f64], classes: &[u32]) -> Vec<f64> {
+    pub(super) fn cross_entropy(&mut self, x: &[f64], classes: &[u32]) -> Vec<f64> {
         let mut dy = self.forward(x, true);
         Targets::Classes(classes).loss_gradient(&mut dy, CLASSES, 1.0 / 200.0);
         self.backward(x, &dy)
     }
 
+    pub(super) fn set_adam_step_size(&mut self, step_size: f64) {
+        self.adam.set_step_size(step_size);
+    }
+
     /// Updates the parameters, if they have a gradient.
-    fn step(&mut self, method: &str) {
+    pub(super) fn step(&mut self, method: &str) {
         self.adam.begin();
         for (j, (unit, gradient)) in self.units.iter_mut().zip(&self.gradients).enumerate() {
             if method == "sgd" {
@@ -156,7 +171,7 @@ impl Layer {
 fn improve_codes(codes: &mut [f64], step_size: f64, mut gradient: impl FnMut(&[f64]) -> Vec<f64>) {
     let mut nesterov = Nesterov::new(codes);
     for _ in 0..5 {
-        let gradient = gradient(&relu(codes));
+        let gradient = relu_backward(codes, &gradient(&relu(codes)));
         nesterov.step(step_size, 0.9, codes, &gradient);
     }
 }
@@ -174,10 +189,10 @@ fn update([first, second, output]: &mut [Layer; 3], method: &str, batch: &Images
         first.squared_error(&batch.inputs, &z1);
         second.squared_error(&relu(&z1), &z2);
     }
-    let dz2 = output.cross_entropy(&relu(&z2), &batch.classes);
+    let dx2 = output.cross_entropy(&relu(&z2), &batch.classes);
     if matches!(method, "adam" | "sgd") {
-        let dz1 = second.backward(&relu(&z1), &dz2);
-        first.backward(&batch.inputs, &dz1);
+        let dx1 = second.backward(&relu(&z1), &relu_backward(&z2, &dx2));
+        first.backward(&batch.inputs, &relu_backward(&z1, &dx1));
     }
 
     for layer in [first, second, output] {

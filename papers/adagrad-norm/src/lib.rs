@@ -19,7 +19,11 @@ use harness_cell::{Paper, Runner};
 /// The paper's manifest and experiments.
 pub static PAPER: Paper = Paper {
     slug: "adagrad-norm",
-    manifest: include_str!("../paper.toml"),
+    manifest: concat!(
+        include_str!("../paper.toml"),
+        "\n#:file manifest/figures.toml\n",
+        include_str!("../manifest/figures.toml")
+    ),
     experiments: &[
         // A cosine-perturbed objective with gradient noise.
         Runner::of::<noisy::RippleRun>("ripple"),

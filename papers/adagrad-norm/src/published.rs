@@ -1,4 +1,6 @@
 //! The linear regression of the paper's Figures 1 and 2 (JMLR 21, Section 5.1).
+//!
+//! The paper draws each mini-batch independently. That it does so with replacement is fitted to Figure 1.
 
 #![expect(
     clippy::inline_always,
@@ -12,7 +14,8 @@ use harness_cell::{
 use harness_numerics::kernels::inlined::{axpy, dot, matrix_vector};
 use harness_numerics::kernels::vectorised_call;
 use harness_numerics::normal::normal_vector;
-use harness_numerics::random::{select_front, unit};
+use harness_numerics::random::unit;
+use kit_training::Batches;
 use serde::Deserialize;
 
 use crate::methods::{DIVERGED, Descent, Method};
@@ -82,7 +85,7 @@ pub(crate) struct PaperRegression {
     start: Positive,
     steps: AtLeastOne,
     rows: BoundedInt<10, 10_000>,
-    /// The mini-batch size; all rows by default.
+    /// The size of a mini-batch, which is drawn with replacement. By default, the gradient is exact.
     batch: Option<BoundedInt<1, 10_000>>,
 }
 
@@ -101,25 +104,27 @@ impl Experiment for PaperRegression {
     fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let problem = cell.shared::<GaussianMatrix>()?;
         let mut rng = cell.stream("noise")?;
-        let mut order: Vec<u32> = (0..*self.rows as u32).collect();
-        let batch = self.batch.map_or(order.len(), BoundedInt::size);
+        let all_rows: Vec<u32> = (0..*self.rows as u32).collect();
+        let mut batches = self
+            .batch
+            .map(|batch| Batches::with_replacement(all_rows.len(), batch.size()));
 
         let mut point = problem.start.clone();
         let mut gradient = vec![0.0; point.len()];
-        let initial_loss = problem.gradient(&point, &order, &mut gradient);
+        let initial_loss = problem.gradient(&point, &all_rows, &mut gradient);
         let initial_norm = dot(&gradient, &gradient).sqrt();
 
         // `self.start` is b₀, whereas `problem.start` is the initial point x₀.
         let mut descent = Descent::new(self.method, *self.step_size, *self.start);
         for step in 0..*self.steps {
             cell.check_stop()?;
-            if batch < order.len() {
-                select_front(&mut rng, &mut order, batch);
-            }
+            let batch = batches
+                .as_mut()
+                .map_or(&all_rows[..], |batches| batches.draw(&mut rng));
             let squared_norm = vectorised_call(
                 #[inline(always)]
                 || {
-                    problem.gradient(&point, &order[..batch], &mut gradient);
+                    problem.gradient(&point, batch, &mut gradient);
                     let squared_norm = dot(&gradient, &gradient);
                     descent.step(&mut point, &gradient, squared_norm);
                     squared_norm
@@ -130,7 +135,7 @@ impl Experiment for PaperRegression {
             }
         }
 
-        problem.gradient(&point, &order, &mut gradient);
+        problem.gradient(&point, &all_rows, &mut gradient);
         let norm = dot(&gradient, &gradient).sqrt();
         cell.scalars(&[
             ("initial-loss", initial_loss),

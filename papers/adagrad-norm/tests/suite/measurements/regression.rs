@@ -6,7 +6,7 @@ use adagrad_norm::quadratics::Diagonal;
 use harness_cell::Outcome;
 use harness_numerics::kernels::{axpy, dot, norm, squared_norm};
 use harness_numerics::normal::normal_vector;
-use harness_numerics::random::{select_front, unit};
+use harness_numerics::random::{select_front, uniform_below, unit};
 use harness_numerics::spectrum::symmetric_eigenvalues;
 use harness_testkit::Cells;
 use libm::{exp2, pow};
@@ -22,6 +22,7 @@ struct LeastSquares {
     rows: Vec<Vec<f64>>,
     initial_error: Vec<f64>,
     batch: usize,
+    replacement: bool,
     rng: ChaCha8Rng,
 }
 
@@ -36,6 +37,7 @@ impl LeastSquares {
                 .map(|x| -x)
                 .collect(),
             batch,
+            replacement: false,
             rng: cells.stream("noise"),
         }
     }
@@ -56,8 +58,16 @@ impl Problem for LeastSquares {
     }
 
     fn sample(&mut self, step: u64, error: &[f64], gradient: &mut [f64]) -> Seen {
-        select_front(&mut self.rng, &mut self.rows, self.batch);
-        gradient.copy_from_slice(&self.gradient(self.batch, error));
+        if self.replacement {
+            gradient.fill(0.0);
+            for _ in 0..self.batch {
+                let row = &self.rows[uniform_below(&mut self.rng, ROWS as u32) as usize];
+                axpy(dot(row, error) / self.batch as f64, row, gradient);
+            }
+        } else {
+            select_front(&mut self.rng, &mut self.rows, self.batch);
+            gradient.copy_from_slice(&self.gradient(self.batch, error));
+        }
         let full = step.is_multiple_of(5).then(|| self.gradient(ROWS, error));
         Seen {
             square: squared_norm(gradient),
@@ -78,6 +88,7 @@ fn the_published_gradient_norm_is_that_of_all_rows_after_the_last_step() {
     ] {
         let rng = &mut cells.stream("instance");
         let mut problem = LeastSquares::draw(&cells, rng, 34, batch);
+        problem.replacement = batch < ROWS;
         problem
             .initial_error
             .iter_mut()

@@ -18,9 +18,9 @@ mod run;
 
 use std::array::from_fn;
 
-pub use self::baselines::{Adaptive, Plain, Product, tuned};
+pub use self::baselines::{Adaptive, Plain, Product, plain_loss, tuned, tuned_plain_loss};
 use self::lanes::{Lanes, lanes, sum_lanes, sum_of_squares};
-pub use self::run::{Run, Step, race};
+pub use self::run::{Run, Step, advance, race};
 use crate::problem::Problem;
 
 impl Step for Normalised {
@@ -110,6 +110,21 @@ impl Normalised {
     /// Returns |w|².
     pub fn squared_norm(&self) -> f64 {
         sum_of_squares(&self.weights)
+    }
+
+    /// Returns the effective learning rate ε·(a/σ)·(γ/σ²) of equation 10.
+    pub fn effective_rate(&self) -> f64 {
+        self.rate * self.scale / self.variance.sqrt() * self.product / self.variance
+    }
+
+    /// Returns ½eᵀHe, which is the excess loss at the best scale.
+    pub fn direction_loss(&self) -> f64 {
+        let multiple = self.product / self.variance;
+        let [eigenvalues, target, weights] =
+            [&self.eigenvalues, &self.target, &self.weights].map(|lanes| lanes.as_flattened());
+        let errors = target.iter().zip(weights).map(|(u, w)| u - multiple * w);
+        let terms = errors.zip(eigenvalues).map(|(e, lambda)| lambda * e * e);
+        0.5 * terms.sum::<f64>()
     }
 
     #[inline(always)]

@@ -1,6 +1,11 @@
-//! The least-squares experiments. Each struct's fields are its axes.
+//! The paper's figures, in submodules, and our own least-squares experiments. Each struct's fields
+//! are its axes.
 //!
 //! See [`Problem`] for the effective learning rate ε̂ and the projected matrix H*.
+
+mod figure_1;
+mod figure_2;
+mod figure_4;
 
 use std::f64::consts::LN_10;
 
@@ -19,6 +24,9 @@ use crate::windows;
 
 /// The runners of all experiments.
 pub(crate) static ALL: &[Runner] = &[
+    Runner::of::<figure_1::Figure1>("figure-1"),
+    Runner::of::<figure_2::Figure2>("figure-2"),
+    Runner::of::<figure_4::Figure4>("figure-4").sharing::<figure_4::Mnist>(),
     Runner::of::<ConvergenceAtAnyRate>("any-rate"),
     Runner::of::<LinearConvergence>("linear"),
     Runner::of::<windows::OutlierSpeedUp>("outlier"),

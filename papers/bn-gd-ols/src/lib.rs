@@ -7,6 +7,7 @@ mod experiments;
 mod identities;
 mod learning_rates;
 pub mod problem;
+mod softmax;
 mod statistics;
 mod windows;
 
@@ -15,7 +16,11 @@ use harness_cell::Paper;
 /// The paper's manifest and experiments.
 pub static PAPER: Paper = Paper {
     slug: "bn-gd-ols",
-    manifest: include_str!("../paper.toml"),
+    manifest: concat!(
+        include_str!("../paper.toml"),
+        "\n#:file manifest/figures.toml\n",
+        include_str!("../manifest/figures.toml"),
+    ),
     experiments: experiments::ALL,
     checks: statistics::CUSTOM_STATISTICS,
 };

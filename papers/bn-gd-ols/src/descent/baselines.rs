@@ -152,3 +152,33 @@ pub fn tuned(problem: &Problem, target: f64) -> Option<u64> {
     }
     best
 }
+
+/// Returns the excess loss of plain gradient descent from w₀ itself, in closed form.
+pub fn plain_loss(problem: &Problem, rate: f64, steps: u64) -> f64 {
+    let errors = problem
+        .start
+        .iter()
+        .zip(&problem.target)
+        .map(|(w, u)| w - u);
+    let term = |(e, lambda): (f64, &f64)| {
+        lambda * e * e * libm::pow(1.0 - rate * lambda, 2.0 * steps as f64)
+    };
+    0.5 * errors.zip(&problem.eigenvalues).map(term).sum::<f64>()
+}
+
+/// Returns the minimum of [`plain_loss`] over all stable learning rates. That loss is convex in the
+/// rate, so a ternary search finds it.
+pub fn tuned_plain_loss(problem: &Problem, steps: u64) -> f64 {
+    let loss = |rate| plain_loss(problem, rate, steps);
+    let (mut low, mut high) = (0.0, 2.0 / problem.largest());
+    // The interval shrinks to a ten-millionth of its length.
+    for _ in 0..40 {
+        let third = (high - low) / 3.0;
+        if loss(low + third) < loss(high - third) {
+            high -= third;
+        } else {
+            low += third;
+        }
+    }
+    loss(low)
+}

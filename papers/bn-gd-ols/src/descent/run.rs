@@ -1,6 +1,8 @@
-//! The loops that run a method to a target loss.
+//! The loops that run a method to a target loss, or for a number of steps.
 
-use harness_numerics::kernels::vectorised_call;
+use harness_numerics::kernels::{vectorised_call, widest_call};
+
+use super::Normalised;
 
 /// An iterative method that reports its excess loss.
 pub trait Step {
@@ -89,4 +91,23 @@ pub fn race<S: Step>(runs: &mut [Run<S>], target: f64, max_steps: u64) -> Option
             None
         },
     )
+}
+
+/// Takes `steps` steps of every method. As many as fit in the processor's first cache are
+/// interleaved, as in [`race`].
+pub fn advance(methods: &mut [Normalised], steps: u64) {
+    const BLOCKS_IN_CACHE: usize = 128;
+    let blocks = methods.first().map_or(1, |method| method.weights.len());
+    for group in methods.chunks_mut(BLOCKS_IN_CACHE.div_ceil(blocks)) {
+        widest_call(
+            #[inline(always)]
+            || {
+                for _ in 0..steps {
+                    for method in &mut *group {
+                        method.step();
+                    }
+                }
+            },
+        );
+    }
 }

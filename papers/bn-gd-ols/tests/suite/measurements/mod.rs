@@ -5,6 +5,7 @@
 
 mod convergence;
 mod digits;
+mod figures;
 mod problems;
 mod trace;
 mod windows;

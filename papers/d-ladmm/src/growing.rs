@@ -2,7 +2,7 @@
 
 use harness_numerics::order::nan_last;
 
-use crate::layer::{Layer, Problem, State, grid};
+use crate::layer::{Layer, Problem, grid, output};
 
 /// The candidates for η/‖A‖². Those below ¾ are safe only for a few iterations, like a network's steps.
 const FACTORS: [f64; 4] = [0.75, 0.6, 0.5, 0.4];
@@ -18,13 +18,7 @@ pub(crate) fn tuned(problem: &Problem<f32>, x: &[f32], depth: usize) -> Vec<Laye
             .map(|beta| Layer::ladmm(problem, [beta, factor]))
             .collect()
     };
-    let objective = |layers: &[Layer<f32>]| {
-        let mut state = State::new(problem, x);
-        for layer in layers {
-            state.step(problem, x, layer);
-        }
-        state.objective(problem)
-    };
+    let objective = |layers: &[Layer<f32>]| output(problem, x, layers).objective(problem);
 
     grid(-3.0, 1.0, &FACTORS)
         .into_iter()

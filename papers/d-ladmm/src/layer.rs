@@ -15,6 +15,8 @@
     reason = "must be inlined into loops that are compiled for wider vectors"
 )]
 
+use std::iter::repeat_n;
+
 use harness_numerics::kernels::vectorised_call;
 use harness_numerics::order::nan_last;
 use harness_numerics::products::{View, add_product};
@@ -24,7 +26,7 @@ use harness_numerics::spectrum::largest_singular_value;
 impl<T: Real> Layer<T> {
     /// Applies the layer to a batch.
     #[inline(always)]
-    pub(crate) fn apply(&self, problem: &Problem<T>, x: &[T], state: &mut State<T>) {
+    fn apply(&self, problem: &Problem<T>, x: &[T], state: &mut State<T>) {
         let (m, d) = (problem.rows, problem.columns);
         let (b1, b2, theta2) = (&self.b1[..m], &self.b2[..m], &self.theta2[..m]);
 
@@ -95,6 +97,17 @@ impl<T: Real> Layer<T> {
         let s = T::from_f64(1.0 / (beta * e * problem.squared_norm));
         let beta = vec![T::from_f64(beta); problem.rows];
         Self::matched(problem, &vec![s; problem.columns], &beta)
+    }
+
+    /// Rewrites an iteration of LADMM for the multiplier L/β. It then has b₁ = b₂ = 1, like the layers
+    /// from which the authors' script starts, and gives the same Z and E.
+    #[must_use]
+    pub fn with_unit_penalties(mut self) -> Self {
+        let beta = self.b1[0];
+        self.matrix.iter_mut().for_each(|entry| *entry *= beta);
+        self.b1.fill(T::ONE);
+        self.b2.fill(T::ONE);
+        self
     }
 }
 
@@ -257,6 +270,19 @@ pub fn states<T: Real>(problem: &Problem<T>, x: &[T], layers: &[Layer<T>]) -> Ve
     states
 }
 
+/// Returns the state after the last layer.
+pub(crate) fn output<'a, T: Real + 'a>(
+    problem: &Problem<T>,
+    x: &[T],
+    layers: impl IntoIterator<Item = &'a Layer<T>>,
+) -> State<T> {
+    let mut state = State::new(problem, x);
+    for layer in layers {
+        state.step(problem, x, layer);
+    }
+    state
+}
+
 /// Returns the LADMM iteration, among all [β, e] in `grid`, that minimises `score` after `depth`
 /// iterations.
 pub fn tuned_ladmm<T: Real>(
@@ -268,11 +294,7 @@ pub fn tuned_ladmm<T: Real>(
 ) -> Layer<T> {
     let best = grid_search(grid, |parameters| {
         let layer = Layer::ladmm(problem, parameters);
-        let mut state = State::new(problem, x);
-        for _ in 0..depth {
-            state.step(problem, x, &layer);
-        }
-        score(&state)
+        score(&output(problem, x, repeat_n(&layer, depth)))
     });
     Layer::ladmm(problem, best)
 }

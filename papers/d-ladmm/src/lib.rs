@@ -1,10 +1,13 @@
 //! D-LADMM: linearised ADMM unrolled into a trainable network.
 #![doc = include_str!("../README.md")]
 
+pub mod dictionary;
 pub mod exact_admm;
+mod experiments;
 mod growing;
 pub mod layer;
 pub mod photographs;
+pub mod printed;
 mod script;
 pub mod simplex;
 mod sparse;
@@ -12,14 +15,22 @@ pub mod training;
 
 use harness_cell::{Paper, Runner};
 
+use crate::experiments::{figure_2, table_2, theorem_1};
 use crate::photographs::Photographs;
 use crate::sparse::{ContinuedIteration, LayerwiseQuality, SparseSetup, WarmStart};
 
 /// The paper's manifest and experiments.
 pub static PAPER: Paper = Paper {
     slug: "d-ladmm",
-    manifest: include_str!("../paper.toml"),
+    manifest: concat!(
+        include_str!("../paper.toml"),
+        "\n#:file manifest/figures.toml\n",
+        include_str!("../manifest/figures.toml"),
+    ),
     experiments: &[
+        Runner::of::<figure_2::Figure2>("figure-2"),
+        Runner::with_setup::<table_2::LearnedDictionary, table_2::Table2>("table-2"),
+        Runner::of::<theorem_1::Theorem1>("theorem-1"),
         Runner::with_setup::<SparseSetup, LayerwiseQuality>("layers"),
         Runner::with_setup::<SparseSetup, ContinuedIteration>("onward"),
         Runner::with_setup::<SparseSetup, WarmStart>("restart"),

@@ -15,7 +15,7 @@ use crate::script;
 use crate::training::{Family, Loss, train};
 
 /// The width of a photograph in pixels.
-const WIDTH: usize = 640;
+pub(crate) const WIDTH: usize = 640;
 const HEIGHT: usize = 427;
 
 /// The regularisation weight α.
@@ -76,9 +76,9 @@ enum Method {
 
 /// Clean patches and the noisy versions that a method sees, one per row.
 #[derive(Default)]
-struct Patches {
-    clean: Vec<f32>,
-    x: Vec<f32>,
+pub(crate) struct Patches {
+    pub(crate) clean: Vec<f32>,
+    pub(crate) x: Vec<f32>,
 }
 
 impl Photographs {
@@ -201,7 +201,7 @@ impl Photographs {
 }
 
 /// Draws a square from one half of a photograph, and returns each pixel's clean and noisy grey value.
-fn draw_window(
+pub(crate) fn draw_window(
     photograph: &Dataset,
     first_column: usize,
     side: usize,
@@ -233,7 +233,7 @@ fn median(mut values: Vec<f32>) -> f32 {
 
 impl Patches {
     /// Returns the PSNR: −10 log₁₀ of the mean squared error of AZ = X − R.
-    fn psnr(&self, r: &[f32]) -> f64 {
+    pub(crate) fn psnr(&self, r: &[f32]) -> f64 {
         let pixels = self.x.iter().zip(r).zip(&self.clean);
         let errors = pixels.map(|((x, r), clean)| [x, r, clean].map(|value| f64::from(*value)));
         let squares = errors.map(|[x, r, clean]| (x - r - clean) * (x - r - clean));

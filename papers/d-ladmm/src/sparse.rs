@@ -15,7 +15,7 @@ use serde::Deserialize;
 use crate::exact_admm;
 use crate::growing;
 use crate::layer::{
-    Layer, Problem, State, grid, grid_search, size as l1_norm, states, tuned_ladmm,
+    Layer, Problem, State, grid, grid_search, output, size as l1_norm, states, tuned_ladmm,
 };
 use crate::script;
 use crate::simplex::optimum;
@@ -133,6 +133,13 @@ impl ProblemDistribution {
     }
 }
 
+/// Draws a Gaussian matrix with unit columns.
+pub(crate) fn gaussian_problem(rows: usize, columns: usize, rng: &mut impl Rng) -> Problem<f32> {
+    let mut transposed = normal_vector(rng, 1.0, rows * columns);
+    unit_rows(&mut transposed, rows);
+    Problem::new(rows, &transposed, WEIGHT)
+}
+
 /// A set-up with a random matrix and the layers tuned or trained for it.
 #[derive(Debug, Deserialize)]
 #[serde(rename_all = "kebab-case")]
@@ -160,10 +167,7 @@ impl Shared for SparseSetup {
 
     fn make(&self, setup: &Setup<'_, '_>) -> Result<UnrolledNetwork, CellError> {
         let (rows, columns) = (self.rows.size(), self.columns.size());
-        let rng = &mut setup.substream("problems", "matrix")?;
-        let mut transposed = normal_vector(rng, 1.0, rows * columns);
-        unit_rows(&mut transposed, rows);
-        let problem = Problem::new(rows, &transposed, WEIGHT);
+        let problem = gaussian_problem(rows, columns, &mut setup.substream("problems", "matrix")?);
 
         let full_depth = self.layers.size();
         let steps = self.training_steps.size();
@@ -209,7 +213,7 @@ impl Shared for SparseSetup {
 }
 
 /// Draws problems like those of training from a named random stream.
-fn draw_problems(
+pub(crate) fn draw_problems(
     cell: &CellContext<'_>,
     problem: &Problem<f32>,
     name: &str,
@@ -220,14 +224,14 @@ fn draw_problems(
 }
 
 /// A batch of problems with the sum of their optimal values F*.
-struct ProblemBatch<'a> {
+pub(crate) struct ProblemBatch<'a> {
     problem: &'a Problem<f32>,
-    x: Vec<f32>,
+    pub(crate) x: Vec<f32>,
     optimum: f64,
 }
 
 impl<'a> ProblemBatch<'a> {
-    fn new(problem: &'a Problem<f32>, x: Vec<f32>) -> Self {
+    pub(crate) fn new(problem: &'a Problem<f32>, x: Vec<f32>) -> Self {
         let double = |values: &[f32]| values.iter().copied().map(f64::from).collect::<Vec<_>>();
         let matrix = double(&problem.matrix);
         let problems = x.chunks_exact(problem.rows);
@@ -239,17 +243,13 @@ impl<'a> ProblemBatch<'a> {
     }
 
     /// Returns the relative excess Σ(F(Z) − F*)/ΣF*.
-    fn excess(&self, state: &State<f32>) -> f64 {
+    pub(crate) fn excess(&self, state: &State<f32>) -> f64 {
         state.objective(self.problem) / self.optimum - 1.0
     }
 
     /// Returns the state after applying `layers`.
     fn state_after<'l>(&self, layers: impl IntoIterator<Item = &'l Layer<f32>>) -> State<f32> {
-        let mut state = State::new(self.problem, &self.x);
-        for layer in layers {
-            state.step(self.problem, &self.x, layer);
-        }
-        state
+        output(self.problem, &self.x, layers)
     }
 
     /// Returns how often `layer` must be repeated to reach the given excess.

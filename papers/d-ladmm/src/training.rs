@@ -14,10 +14,10 @@ use kit_optimisers::{Adam, Betas};
 use crate::layer::{Layer, Problem, State, transpose};
 
 /// The lower bound on all parameters except the matrices.
-const MIN_PARAMETER: f64 = 1e-3;
+pub(crate) const MIN_PARAMETER: f64 = 1e-3;
 
 // The indices of parameter groups in `Layer::parts`.
-const MATRIX: usize = 0;
+pub(crate) const MATRIX: usize = 0;
 const THETA1: usize = 1;
 const THETA2: usize = 2;
 const B1: usize = 3;
@@ -35,14 +35,16 @@ pub enum Family {
     Matched,
 }
 
-/// The training loss, summed over the layers and averaged over the problems.
+/// A training loss without targets, averaged over the problems.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Loss {
-    /// F(Z) = α‖Z‖₁ + ‖X − AZ‖₁.
+    /// F(Z) = α‖Z‖₁ + ‖X − AZ‖₁, summed over the layers.
     Objective,
     /// The terms of the authors' loss, summed: α‖Z‖₁ + ‖E‖₁ + ⟨L, X⟩ + Σ ln(1 + exp(±AᵀL − α)) + Σ ln(1 +
-    /// exp(±L − 1)). It does not penalise violations of AZ + E = X.
+    /// exp(±L − 1)), summed over the layers. It does not penalise violations of AZ + E = X.
     Released,
+    /// The same for the last layer alone. This is equation 8, with the script's penalties on L.
+    FinalGap,
 }
 
 /// Trains `depth` layers initialised to `start`, with one step per batch and a step size that
@@ -57,7 +59,7 @@ pub fn train<T: Real>(
 ) -> Vec<Layer<T>> {
     let mut layers = vec![start.clone(); depth];
     let mut gradients = None;
-    let mut optimiser = Optimiser::new(start, depth, step_size);
+    let mut optimiser = Optimiser::new(start, depth, [step_size; 2]);
     let steps = batches.len() as f64;
 
     for (step, x) in batches.enumerate() {
@@ -73,7 +75,7 @@ pub fn train<T: Real>(
 }
 
 /// Adam with a decaying step size and a lower bound on the parameters.
-struct Optimiser<T> {
+pub(crate) struct Optimiser<T> {
     /// One optimiser per parameter group, which covers all layers.
     adams: [Adam<T>; 5],
     /// The current multiple of the initial step size.
@@ -83,11 +85,12 @@ struct Optimiser<T> {
 }
 
 impl<T: Real> Optimiser<T> {
-    fn new(start: &Layer<T>, depth: usize, step_size: f64) -> Self {
-        let adams = start
+    pub(crate) fn new(start: &Layer<T>, depth: usize, [matrices, vectors]: [f64; 2]) -> Self {
+        let mut adams = start
             .clone()
             .parts()
-            .map(|part| Adam::new(depth * part.len(), step_size, Betas::DEFAULT, 1e-8));
+            .map(|part| Adam::new(depth * part.len(), vectors, Betas::DEFAULT, 1e-8));
+        adams[MATRIX].set_step_size(matrices);
         Self {
             adams,
             factor: T::ONE,
@@ -95,13 +98,13 @@ impl<T: Real> Optimiser<T> {
         }
     }
 
-    fn begin(&mut self, factor: T) {
+    pub(crate) fn begin(&mut self, factor: T) {
         self.adams.iter_mut().for_each(Adam::begin);
         self.factor = factor;
     }
 
     /// Updates the parameters that the family trains in the layer with the given index.
-    fn update_layer(
+    pub(crate) fn update_layer(
         &mut self,
         problem: &Problem<T>,
         family: Family,
@@ -194,8 +197,8 @@ pub struct Gradients<T> {
     states: Vec<State<T>>,
     /// The gradient with respect to a layer's state. The component for R is negated.
     g: State<T>,
-    /// W, d × m.
-    transposed: Vec<T>,
+    /// The transposes of the gradients with respect to Z and −V.
+    transposed: [Vec<T>; 2],
     /// `AᵀL`, for the released loss.
     products: Vec<T>,
     /// The weight in the loss of the terms with one entry per column of A, relative to the others.
@@ -216,7 +219,7 @@ impl<T: Real> Gradients<T> {
         Self {
             layers: layers.to_vec(),
             states: vec![state.clone(); layers.len() + 1],
-            transposed: problem.matrix.clone(),
+            transposed: [state.z.clone(), state.l.clone()],
             products: state.z.clone(),
             g: state,
             column_weight: T::ONE,
@@ -225,44 +228,88 @@ impl<T: Real> Gradients<T> {
 
     /// Computes the gradients with a forward and a backward pass.
     pub fn find(&mut self, problem: &Problem<T>, x: &[T], layers: &[Layer<T>], loss: Loss) {
-        self.states[0] = State::new(problem, x);
-        for gradient in [&mut self.g.z, &mut self.g.l, &mut self.g.t] {
-            gradient.fill(T::ZERO);
-        }
-
+        self.forward(problem, x, layers);
         vectorised_call(
             #[inline(always)]
             || {
-                for (index, layer) in layers.iter().enumerate() {
-                    let (before, after) = self.states.split_at_mut(index + 1);
-                    let (old, new) = (&before[index], &mut after[0]);
-                    new.z.copy_from_slice(&old.z);
-                    new.l.copy_from_slice(&old.l);
-                    new.t.copy_from_slice(&old.t);
-                    layer.apply(problem, x, new);
-                }
-
                 for (index, layer) in layers.iter().enumerate().rev() {
-                    if loss == Loss::Released {
+                    let is_scored = loss != Loss::FinalGap || index + 1 == layers.len();
+                    if is_scored && loss != Loss::Objective {
                         self.add_released_gradient(problem, x, index + 1);
                     }
-                    self.backward_layer(problem, layer, index, loss);
+                    self.backward_layer(problem, layer, index, is_scored.then_some(loss));
                 }
             },
         );
     }
 
-    /// Backpropagates from a layer's output to its parameters and its input.
+    /// Computes the gradients of equation 9, ‖Z − Z*‖² + ‖E − E*‖² after the last layer, with a weight
+    /// for each of the two terms.
+    pub fn find_supervised(
+        &mut self,
+        problem: &Problem<T>,
+        [x, z, e]: [&[T]; 3],
+        layers: &[Layer<T>],
+        weights: [f64; 2],
+    ) {
+        self.forward(problem, x, layers);
+        let last = &self.states[layers.len()];
+        for (gradient, outputs, targets, weight) in [
+            (&mut self.g.z, &last.z, z, weights[0]),
+            (&mut self.g.e, &last.e, e, weights[1]),
+        ] {
+            for ((gradient, output), target) in gradient.iter_mut().zip(outputs).zip(targets) {
+                *gradient = T::from_f64(2.0 * weight) * (*output - *target);
+            }
+        }
+
+        vectorised_call(
+            #[inline(always)]
+            || {
+                for (index, layer) in layers.iter().enumerate().rev() {
+                    self.backward_layer(problem, layer, index, None);
+                    self.g.e.fill(T::ZERO);
+                }
+            },
+        );
+    }
+
+    /// Stores the output of every layer, and clears the gradient with respect to the last.
+    fn forward(&mut self, problem: &Problem<T>, x: &[T], layers: &[Layer<T>]) {
+        self.states[0] = State::new(problem, x);
+        for gradient in [&mut self.g.z, &mut self.g.l, &mut self.g.t] {
+            gradient.fill(T::ZERO);
+        }
+
+        for (index, layer) in layers.iter().enumerate() {
+            let (before, after) = self.states.split_at_mut(index + 1);
+            let (old, new) = (&before[index], &mut after[0]);
+            new.z.copy_from_slice(&old.z);
+            new.l.copy_from_slice(&old.l);
+            new.t.copy_from_slice(&old.t);
+            new.step(problem, x, layer);
+        }
+    }
+
+    /// Backpropagates from a layer's output to its parameters and its input, and adds that layer's `loss`.
     #[inline(always)]
-    fn backward_layer(&mut self, problem: &Problem<T>, layer: &Layer<T>, index: usize, loss: Loss) {
+    fn backward_layer(
+        &mut self,
+        problem: &Problem<T>,
+        layer: &Layer<T>,
+        index: usize,
+        loss: Option<Loss>,
+    ) {
         let (m, d) = (problem.rows, problem.columns);
         let (old, new) = (&self.states[index], &self.states[index + 1]);
         let g = &mut self.g;
         let count = new.r.len() / m;
         let factor = T::from_f64(1.0 / count as f64);
-        let (on_r, on_e) = match loss {
-            Loss::Objective => (factor, T::ZERO),
-            Loss::Released => (T::ZERO, factor),
+        let on_z = factor * problem.weight * self.column_weight;
+        let (on_z, on_r, on_e) = match loss {
+            Some(Loss::Objective) => (on_z, factor, T::ZERO),
+            Some(Loss::Released | Loss::FinalGap) => (on_z, T::ZERO, factor),
+            None => (T::ZERO, T::ZERO, T::ZERO),
         };
 
         let parts = self.layers[index].parts();
@@ -279,12 +326,12 @@ impl<T: Real> Gradients<T> {
             let (r, e) = (&new.r[row.clone()], &new.e[row.clone()]);
             let (t, old_l) = (&new.t[row.clone()], &old.l[row.clone()]);
             let (g_l, g_t) = (&mut g.l[row.clone()], &g.t[row.clone()]);
-            let minus_g_r = &mut g.r[row];
+            let (from_target, minus_g_r) = (&g.e[row.clone()], &mut g.r[row]);
             for i in 0..m {
                 let sign_e = sign(e[i]);
                 let g_e = g_t[i] + b1[i] * g_l[i];
                 // sign² is 1 where E is not 0.
-                let g_q = sign_e * sign_e * (g_e + on_e * sign_e);
+                let g_q = sign_e * sign_e * (g_e + on_e * sign_e + from_target[i]);
                 g_b1[i] += g_l[i] * t[i];
                 g_b2[i] -= g_q * old_l[i];
                 g_theta2[i] -= g_q * sign_e;
@@ -295,7 +342,6 @@ impl<T: Real> Gradients<T> {
 
         // R = X − AZ, Z = S(P)
         add_product(View::rows(&g.r, m), &problem.matrix, m, d, &mut g.z);
-        let on_z = factor * problem.weight * self.column_weight;
         for (g_z, z) in g.z.chunks_exact_mut(d).zip(new.z.chunks_exact(d)) {
             for ((g_z, z), g_theta1) in g_z.iter_mut().zip(z).zip(&mut *g_theta1) {
                 let sign = sign(*z);
@@ -306,9 +352,12 @@ impl<T: Real> Gradients<T> {
 
         // P = Z_old − WV, V = L_old + b₁T_old
         add_product(View::transposed(&new.minus_v, m), &g.z, count, d, g_matrix);
-        transpose(&layer.matrix, d, &mut self.transposed);
-        g.minus_v.fill(T::ZERO);
-        add_product(View::rows(&g.z, d), &self.transposed, d, m, &mut g.minus_v);
+        // Transposing the batch is much cheaper than transposing W.
+        let [g_z, g_minus_v] = &mut self.transposed;
+        transpose(&g.z, d, g_z);
+        g_minus_v.fill(T::ZERO);
+        add_product(View::rows(&layer.matrix, d), g_z, d, count, g_minus_v);
+        transpose(g_minus_v, count, &mut g.minus_v);
         for start in (0..count * m).step_by(m) {
             let row = start..start + m;
             let (g_minus_v, old_t) = (&g.minus_v[row.clone()], &old.t[row.clone()]);

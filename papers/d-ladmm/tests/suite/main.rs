@@ -83,15 +83,23 @@ fn products(problem: &Problem<f64>, l: &[f64]) -> Vec<f64> {
 fn loss(problem: &Problem<f64>, x: &[f64], layers: &[Layer<f64>], loss: Loss) -> f64 {
     let count = (x.len() / problem.rows) as f64;
     let penalty = |y: f64, a: f64| softplus(y - a) + softplus(-y - a);
-    let losses = states(problem, x, layers).into_iter().skip(1).map(|state| {
-        if loss == Loss::Objective {
-            return state.objective(problem) / count;
-        }
-        let products = products(problem, &state.l).into_iter();
-        let duals: f64 = products.map(|y| penalty(y, 0.5)).sum();
-        let bounds: f64 = state.l.iter().map(|l| penalty(*l, 1.0)).sum();
-        (0.5 * size(&state.z) + size(&state.e) + dot(&state.l, x) + duals + bounds) / count
-    });
+    let unscored = if loss == Loss::FinalGap {
+        layers.len()
+    } else {
+        1
+    };
+    let losses = states(problem, x, layers)
+        .into_iter()
+        .skip(unscored)
+        .map(|state| {
+            if loss == Loss::Objective {
+                return state.objective(problem) / count;
+            }
+            let products = products(problem, &state.l).into_iter();
+            let duals: f64 = products.map(|y| penalty(y, 0.5)).sum();
+            let bounds: f64 = state.l.iter().map(|l| penalty(*l, 1.0)).sum();
+            (0.5 * size(&state.z) + size(&state.e) + dot(&state.l, x) + duals + bounds) / count
+        });
     losses.sum()
 }
 
@@ -183,7 +191,7 @@ fn entries(layers: &mut [Layer<f64>]) -> impl Iterator<Item = &mut f64> {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig::with_cases(20))]
+    #![proptest_config(ProptestConfig::with_cases(40))]
 
     /// −⟨L, X⟩ ≤ F* for every L with ‖L‖∞ ≤ 1 and ‖AᵀL‖∞ ≤ α, with equality for the best.
     #[test]
@@ -206,23 +214,30 @@ proptest! {
         prop_assert!(bound <= optimum * (1.0 + 1e-9) && bound >= 0.99 * optimum, "{bound} {optimum}");
     }
 
-    /// Checks both losses along a random direction in parameter space.
+    /// Checks each loss along a random direction in parameter space. `None` is equation 9.
     #[test]
-    fn gradients_are_those_of_differences(seed: u64, released: bool) {
+    fn gradients_are_those_of_differences(seed: u64, kind in 0_usize..4) {
         let (problem, x, mut rng) = random_problem(seed, 4, 6);
-        let kind = if released { Loss::Released } else { Loss::Objective };
+        let kind = [Loss::Objective, Loss::Released, Loss::FinalGap].get(kind).copied();
+        let [z, e] = [24, 16].map(|count| normal_vector(&mut rng, 1.0, count));
         let mut layers = vec![Layer::ladmm(&problem, [1.0, 1.0]); 3];
         entries(&mut layers).for_each(|entry| *entry *= uniform(&mut rng, 0.5, 1.5));
         let direction = entries(&mut layers).map(|entry| *entry * uniform(&mut rng, -1.0, 1.0));
         let direction: Vec<f64> = direction.collect();
         let mut gradients = Gradients::new(&problem, &layers, &x);
-        gradients.find(&problem, &x, &layers, kind);
+        match kind {
+            Some(kind) => gradients.find(&problem, &x, &layers, kind),
+            None => gradients.find_supervised(&problem, [&x, &z, &e], &layers, [0.3, 0.7]),
+        }
         let terms = entries(&mut gradients.layers).zip(&direction);
         let slope: f64 = terms.map(|(gradient, change)| *gradient * change).sum();
         let at = |width: f64| {
             let mut moved = layers.clone();
             entries(&mut moved).zip(&direction).for_each(|(entry, change)| *entry += width * change);
-            loss(&problem, &x, &moved, kind)
+            let last = &states(&problem, &x, &moved)[3];
+            let distance = |a: &[f64], b: &[f64]| dot(a, a) - 2.0 * dot(a, b) + dot(b, b);
+            let supervised = 0.3 * distance(&last.z, &z) + 0.7 * distance(&last.e, &e);
+            kind.map_or(supervised, |kind| loss(&problem, &x, &moved, kind))
         };
         let [coarse, near] = [1e-5, 5e-6].map(|width| (at(width) - at(-width)) / (2.0 * width));
         // Skip the case if the two differences disagree, which indicates a kink.
@@ -247,6 +262,12 @@ fn nonsense_is_refused_by_name() {
             ("frequencies", &[0.0, 101.0]),
             ("batch", &[0.0, 1001.0]),
             ("patches", &[0.0, 1e6]),
+            ("short-side", &[1.0, 1001.0]),
+            ("training-problems", &[19.0, 1e6]),
+            ("test-problems", &[9.0, 1e6]),
+            ("epochs", &[-1.0, 1001.0]),
+            ("depth", &[0.0, 1e5]),
+            ("decay", &[-1.0]),
         ],
     );
     let runner = PAPER.runner("onward").expect("the code has it");

@@ -4,6 +4,7 @@
 //! and the simplex method have their own reference values, and are reused.
 
 mod continuation;
+mod figures;
 mod photographs;
 mod solvers;
 mod sparse;

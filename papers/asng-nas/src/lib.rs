@@ -3,6 +3,7 @@
 
 pub mod distribution;
 mod experiments;
+mod figure_1;
 mod images;
 pub mod method;
 mod one_shot;
@@ -20,8 +21,13 @@ use crate::images::DistractedDigits;
 /// The paper's manifest and experiments.
 pub static PAPER: Paper = Paper {
     slug: "asng-nas",
-    manifest: include_str!("../paper.toml"),
+    manifest: concat!(
+        include_str!("../paper.toml"),
+        "\n#:file manifest/figures.toml\n",
+        include_str!("../manifest/figures.toml"),
+    ),
     experiments: &[
+        Runner::of::<figure_1::Figure1>("figure-1"),
         Runner::of::<ToySearch>("solve"),
         Runner::of::<StepSizeAdaptation>("step-size"),
         Runner::of::<MonotoneAscent>("ascent"),

@@ -18,7 +18,7 @@ use serde::Deserialize;
 
 use crate::distribution::{Distribution, Pair};
 
-/// The threshold α. The step size grows if ‖s‖² exceeds α times its value under pure noise.
+/// The default threshold α.
 const THRESHOLD: f64 = 1.5;
 
 impl Search {
@@ -94,7 +94,7 @@ impl Search {
         // 8: δ ← δ·exp(β·(‖s‖² / 1.5 − γ))
         let squared_signal = dot(&self.signal, &self.signal);
         self.step_divisor *=
-            exp(beta * (self.expected_squared_signal - squared_signal / THRESHOLD));
+            exp(beta * (self.expected_squared_signal - squared_signal / self.threshold));
     }
 
     /// Creates the initial state.
@@ -104,6 +104,7 @@ impl Search {
             distribution,
             method,
             initial_step,
+            threshold: THRESHOLD,
             step_divisor: 1.0,
             signal: zeros.clone(),
             expected_squared_signal: 0.0,
@@ -111,6 +112,13 @@ impl Search {
             adam: Adam::new(zeros.len(), initial_step, Betas::DEFAULT, 1e-8),
             whitened: zeros,
         }
+    }
+
+    /// Replaces the default threshold α = 1.5.
+    #[must_use]
+    pub const fn with_threshold(mut self, threshold: f64) -> Self {
+        self.threshold = threshold;
+        self
     }
 
     /// Returns δ, the Fisher norm of the next step.
@@ -127,6 +135,8 @@ pub struct Search {
     method: Method,
     /// The initial step size δ₀.
     initial_step: f64,
+    /// The threshold α. The step size grows if ‖s‖² exceeds α times its value under pure noise.
+    threshold: f64,
     /// The ratio Δ of δ₀ to the current step size.
     step_divisor: f64,
     /// The moving average s of the normalised update directions.

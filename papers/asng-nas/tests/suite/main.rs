@@ -213,6 +213,8 @@ fn nonsense_is_refused_by_name() {
             ("rate", &[0.0, -1.0]),
             ("searches", &[0.0, 11.0]),
             ("most-steps", &[0.0, 1e8]),
+            ("batch-steps", &[0.0, 1e10]),
+            ("threshold", &[0.0, -1.0]),
             ("steps", &[0.0, -1.0]),
             ("reach", &[0.0, -1.0]),
             ("draws", &[0.0, 1e7]),

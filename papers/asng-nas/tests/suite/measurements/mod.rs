@@ -3,6 +3,7 @@
 //! A test draws its problem and its samples from the same random streams as the cell.
 
 mod digits;
+mod figure_1;
 mod naive_network;
 mod selection;
 mod toy;

@@ -1,7 +1,7 @@
 //! Experiments on wide networks, initialised by a shared [`WideNetworkSetup`]. The fields of the
 //! experiment and of the set-up are the axes.
 
-use harness_cell::ranges::{AtLeastOne, BoundedInt, Positive};
+use harness_cell::ranges::{AtLeastOne, BoundedInt, OpenFraction, Positive};
 use harness_cell::{
     AxisError, CellContext, CellError, CellResult, Experiment, Outcome, Setup, Shared,
 };
@@ -13,7 +13,7 @@ use crate::data::Points;
 use crate::local::{Averages, LocalSgd, Method};
 use crate::network::{Unit, Wide};
 
-/// The number of clients in all experiments except the one on digits.
+/// The number of clients in all experiments except those on images.
 const CLIENTS: usize = 4;
 
 /// The width at which both output scalings agree.
@@ -400,13 +400,15 @@ impl Experiment for GapAgainstDrift {
     }
 }
 
-/// Measures the mean gradient gap while the loss is being halved.
+/// Measures the mean gradient gap while the loss falls to a target, by default half its initial value.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct GapWhileHalvingLoss {
     local_steps: BoundedInt<1, 1000>,
     /// The step size times the largest curvature.
     relative_step: Positive,
+    /// The fraction of the initial loss at which the run ends.
+    target: Option<OpenFraction>,
     most_rounds: AtLeastOne,
 }
 
@@ -416,7 +418,7 @@ impl Experiment for GapWhileHalvingLoss {
         let step_size = *self.relative_step * initial.step_size;
         let mut training = initial.train(Method::plain(step_size, self.local_steps.size()));
 
-        let target = 0.5 * training.loss();
+        let target = self.target.map_or(0.5, |fraction| *fraction) * training.loss();
         let mut gaps = Vec::new();
         while training.loss() > target && (gaps.len() as u64) < *self.most_rounds {
             cell.check_stop()?;

@@ -6,7 +6,9 @@ pub mod data;
 mod digits;
 mod experiments;
 pub mod local;
+mod mnist;
 pub mod network;
+mod statistics;
 
 use harness_cell::{Paper, Runner};
 
@@ -15,11 +17,16 @@ use crate::experiments::{
     FitAllPoints, GapAgainstDrift, GapWhileHalvingLoss, LabelSeparation, RoundSavings,
     WideNetworkSetup, WidthScaling,
 };
+use crate::mnist::{Classification, Mnist};
 
 /// The paper's manifest and experiments.
 pub static PAPER: Paper = Paper {
     slug: "local-sgd-relu",
-    manifest: include_str!("../paper.toml"),
+    manifest: concat!(
+        include_str!("../paper.toml"),
+        "\n#:file manifest/figures.toml\n",
+        include_str!("../manifest/figures.toml"),
+    ),
     experiments: &[
         Runner::with_setup::<WideNetworkSetup, FitAllPoints>("fit"),
         Runner::with_setup::<WideNetworkSetup, LabelSeparation>("separation"),
@@ -28,6 +35,7 @@ pub static PAPER: Paper = Paper {
         Runner::with_setup::<WideNetworkSetup, GapWhileHalvingLoss>("halving"),
         Runner::with_setup::<WideNetworkSetup, RoundSavings>("race"),
         Runner::of::<Digits>("digits"),
+        Runner::with_setup::<Mnist, Classification>("mnist"),
     ],
-    checks: &[],
+    checks: statistics::CUSTOM_STATISTICS,
 };

@@ -143,6 +143,14 @@ fn the_total_gap_is_averaged_until_the_loss_has_halved() {
         metrics.assert("total-gap", expected);
         metrics.assert("rounds", rounds.min(limit) as f64);
     }
+
+    while 4.0 * training.loss() > initial {
+        trace.round(Unit::Relu, &mut training);
+    }
+    let axes = format!("{SHAPE} local-steps=3 relative-step=0.04 most-rounds=999 target=0.25");
+    let metrics = cells.run("halving", &axes, &[]);
+    metrics.assert("total-gap", mean(&trace.total_gaps));
+    metrics.assert("rounds", trace.total_gaps.len() as f64);
 }
 
 #[test]

@@ -7,6 +7,7 @@ mod convergence;
 mod digits;
 mod gaps;
 mod instance;
+mod mnist;
 
 use harness_testkit::Cells;
 use local_sgd_relu::PAPER;

@@ -1,13 +1,47 @@
 //! Arrangements: the orders in which training examples are presented. Numbered comments quote the
 //! pseudo-code of the paper's page.
 
-use harness_numerics::random::{select_front, shuffle, uniform_below, unit};
+use harness_numerics::random::{select_front, shuffle, unit};
 use rand::Rng;
 use serde::Deserialize;
 
 use crate::associations::{Associations, ROWS};
 
-/// An infinite iterator over examples.
+/// Appends one coordinated microbatch (Algorithm 3). Unless `is_common`, each entity has its own threshold.
+pub(crate) fn microbatch(
+    associations: &Associations,
+    focus: usize,
+    is_common: bool,
+    rng: &mut impl Rng,
+    queue: &mut Vec<Example>,
+) {
+    // 2: draw a column j with probability ∝ M[j] = maxᵢ κ[i, j]
+    let side = &associations.sides[1 - focus];
+    let partner = side.by_largest.draw(rng);
+    let largest = side.largest[partner as usize];
+
+    // 3: draw one u uniformly from (0, 1)
+    let mut threshold = largest * unit(rng);
+
+    // 4: take every row i with κ[i, j] > u·M[j], in random order
+    let start = queue.len();
+    for (entity, count) in &side.partners[partner as usize] {
+        if !is_common {
+            threshold = largest * unit(rng);
+        }
+        if f64::from(*count) > threshold {
+            let pair = if focus == ROWS {
+                [*entity, partner]
+            } else {
+                [partner, *entity]
+            };
+            queue.push(Example { focus, pair });
+        }
+    }
+    shuffle(rng, &mut queue[start..]);
+}
+
+/// An infinite iterator over single examples, for the trainers without minibatches.
 #[derive(Clone, Debug)]
 pub struct Examples<'a, R> {
     associations: &'a Associations,
@@ -22,35 +56,17 @@ pub struct Examples<'a, R> {
 }
 
 impl<'a, R: Rng> Examples<'a, R> {
-    /// Queues one coordinated microbatch, on whose pairs the trainer then takes SGD steps.
+    /// Queues one coordinated microbatch, and exchanges the roles of rows and columns.
     fn microbatch(&mut self) {
-        let focus = self.focus;
-        let rng = &mut self.rng;
-
-        // 2: draw a column j with probability ∝ M[j] = maxᵢ κ[i, j]
-        let side = &self.associations.sides[1 - focus];
-        let partner = side.by_largest.draw(rng);
-        let largest = side.largest[partner as usize];
-
-        // 3: draw one u uniformly from (0, 1)
-        let mut threshold = largest * unit(rng);
-
-        // 4: for each row i with κ[i, j] > u·M[j], in random order:
-        let start = self.queue.len();
-        for (entity, count) in &side.partners[partner as usize] {
-            if self.arrangement == Arrangement::OwnThresholds {
-                threshold = largest * unit(rng);
-            }
-            if *count > threshold {
-                let mut pair = [partner; 2];
-                pair[focus] = *entity;
-                self.queue.push(Example { focus, pair });
-            }
-        }
-        shuffle(rng, &mut self.queue[start..]);
-
-        // 6: do the same with rows and columns exchanged
-        self.focus = 1 - focus;
+        let is_common = self.arrangement != Arrangement::OwnThresholds;
+        microbatch(
+            self.associations,
+            self.focus,
+            is_common,
+            &mut self.rng,
+            &mut self.queue,
+        );
+        self.focus = 1 - self.focus;
     }
 
     /// Creates the iterator for a run of `run_length` examples.
@@ -74,7 +90,7 @@ impl<'a, R: Rng> Examples<'a, R> {
         let pairs = &self.associations.pairs;
         match self.arrangement {
             Arrangement::Independent => {
-                let pair = pairs[uniform_below(&mut self.rng, pairs.len() as u32) as usize];
+                let pair = pairs[self.associations.draw_index(&mut self.rng)];
                 let focus = draw_focus(&mut self.rng);
                 self.queue.push(Example { focus, pair });
             }

@@ -15,8 +15,10 @@ pub const COLUMNS: usize = 1;
 /// The association matrix κ.
 #[derive(Clone, Debug)]
 pub struct Associations {
-    /// The sorted (row, column) pairs, each repeated `κ_ij` times.
+    /// The sorted (row, column) pairs, each repeated `κ_ij` times, or once if κ is weighted.
     pub pairs: Vec<[u32; 2]>,
+    /// A sampler of `pairs`, if κ is weighted.
+    by_weight: Option<WeightedSampler>,
     /// The rows and the columns.
     pub sides: [Side; 2],
 }
@@ -25,28 +27,37 @@ pub struct Associations {
 #[derive(Clone, Debug)]
 pub struct Side {
     /// For each entity, its partners on the other side with κ > 0, and their κ.
-    pub partners: Vec<Vec<(u32, f64)>>,
+    pub partners: Vec<Vec<(u32, f32)>>,
     /// The largest κ of each entity.
     pub largest: Vec<f64>,
     /// A sampler of entities in proportion to their largest κ.
     pub by_largest: WeightedSampler,
-    /// A sampler of negatives in proportion to (Σ κ)^¾.
+    /// A sampler of the paper's negatives, in proportion to Σ κ (Equation 1).
+    pub by_sum: WeightedSampler,
+    /// A sampler of word2vec's negatives, in proportion to (Σ κ)^¾.
     pub negatives: WeightedSampler,
 }
 
 impl Side {
-    fn new(partners: Vec<Vec<(u32, f64)>>) -> Self {
+    fn new(partners: Vec<Vec<(u32, f32)>>) -> Self {
         let largest: Vec<f64> = partners
             .iter()
-            .map(|entries| entries.iter().map(|(_, count)| *count).fold(0.0, f64::max))
+            .map(|entries| {
+                entries
+                    .iter()
+                    .map(|(_, count)| f64::from(*count))
+                    .fold(0.0, f64::max)
+            })
             .collect();
-        let sums = partners
+        let sums: Vec<f64> = partners
             .iter()
-            .map(|entries| entries.iter().map(|(_, count)| *count).sum::<f64>());
+            .map(|entries| entries.iter().map(|(_, count)| f64::from(*count)).sum())
+            .collect();
 
         Self {
             by_largest: WeightedSampler::new(largest.iter().copied()),
-            negatives: WeightedSampler::new(sums.map(|sum| pow(sum, 0.75))),
+            negatives: WeightedSampler::new(sums.iter().map(|sum| pow(*sum, 0.75))),
+            by_sum: WeightedSampler::new(sums),
             partners,
             largest,
         }
@@ -56,17 +67,55 @@ impl Side {
 impl Associations {
     /// Creates the matrix from observed pairs, with repetitions. `sizes` holds the numbers of rows
     /// and columns.
-    pub fn new(mut pairs: Vec<[u32; 2]>, sizes: [usize; 2]) -> Self {
+    pub fn new(pairs: Vec<[u32; 2]>, sizes: [usize; 2]) -> Self {
+        Self::with_entries(pairs, sizes, |_| 1.0)
+    }
+
+    /// Creates the matrix from distinct pairs, each with a positive κ that need not be an integer.
+    pub fn weighted(
+        pairs: Vec<[u32; 2]>,
+        sizes: [usize; 2],
+        weight: impl Fn([u32; 2]) -> f64,
+    ) -> Self {
+        let mut matrix = Self::with_entries(pairs, sizes, &weight);
+        matrix.by_weight = Some(WeightedSampler::new(
+            matrix.pairs.iter().copied().map(weight),
+        ));
+        matrix
+    }
+
+    fn with_entries(
+        mut pairs: Vec<[u32; 2]>,
+        sizes: [usize; 2],
+        weight: impl Fn([u32; 2]) -> f64,
+    ) -> Self {
         pairs.sort_unstable();
-        let mut partners = sizes.map(|size| vec![Vec::new(); size]);
+        // Growing the lists would touch twice as much memory, which dominates the time at the paper's size.
+        let mut lengths = sizes.map(|size| vec![0; size]);
+        for equal in pairs.chunk_by(|one, other| one == other) {
+            lengths[ROWS][equal[0][ROWS] as usize] += 1;
+            lengths[COLUMNS][equal[0][COLUMNS] as usize] += 1;
+        }
+        let mut partners: [Vec<_>; 2] =
+            lengths.map(|side| side.into_iter().map(Vec::with_capacity).collect());
         for equal in pairs.chunk_by(|one, other| one == other) {
             let [row, column] = equal[0];
-            partners[ROWS][row as usize].push((column, equal.len() as f64));
-            partners[COLUMNS][column as usize].push((row, equal.len() as f64));
+            let entry = (equal.len() as f64 * weight(equal[0])) as f32;
+            partners[ROWS][row as usize].push((column, entry));
+            partners[COLUMNS][column as usize].push((row, entry));
         }
         Self {
             sides: partners.map(Side::new),
             pairs,
+            by_weight: None,
+        }
+    }
+
+    /// Draws an index of `pairs`, so that each pair's probability is proportional to κ.
+    pub fn draw_index(&self, rng: &mut impl Rng) -> usize {
+        match &self.by_weight {
+            Some(sampler) => sampler.draw(rng) as usize,
+            None => uniform_below(rng, self.pairs.len() as u32) as usize,
         }
     }
 }
@@ -132,7 +181,45 @@ fn consecutive(entities: usize, classes: usize) -> Vec<usize> {
 }
 
 impl Instance {
-    /// Draws block data. Each row draws `degree` columns, from its own class with probability 0.9
+    /// Draws the paper's stochastic blocks (Section 6.1), with `entities · degree` interactions. Each has a uniform
+    /// row, and a column inside its block with probability 0.7, and otherwise outside it.
+    pub fn stochastic_blocks(
+        entities: usize,
+        classes: usize,
+        degree: usize,
+        rng: &mut impl Rng,
+    ) -> Self {
+        let (count, size) = (entities as u32, (entities / classes) as u32);
+        let mut draws = vec![0; entities];
+        for _ in 0..entities * degree {
+            draws[uniform_below(rng, count) as usize] += 1;
+        }
+
+        // Sorting row by row is several times faster than sorting all pairs.
+        let mut pairs = Vec::with_capacity(entities * degree);
+        let mut columns = Vec::new();
+        for (row, draws) in (0..).zip(draws) {
+            let first = row / size * size;
+            columns.clear();
+            columns.extend((0..draws).map(|_| {
+                let (offset, range) = if unit(rng) < 0.7 {
+                    (0, size)
+                } else {
+                    (size, count - size)
+                };
+                (first + offset + uniform_below(rng, range)) % count
+            }));
+            columns.sort_unstable();
+            pairs.extend(columns.iter().map(|column| [row, *column]));
+        }
+
+        Self {
+            associations: Associations::new(pairs, [entities; 2]),
+            classes: [(); 2].map(|()| consecutive(entities, classes)),
+        }
+    }
+
+    /// Draws our own block data. Each row draws `degree` columns, from its own class with probability 0.9
     /// and otherwise from all.
     pub fn blocks(entities: usize, classes: usize, degree: usize, rng: &mut impl Rng) -> Self {
         let class = consecutive(entities, classes);

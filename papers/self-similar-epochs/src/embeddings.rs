@@ -1,4 +1,4 @@
-//! Embeddings trained with the logistic loss and negative samples.
+//! Embeddings, and our simplified trainer, which has no minibatches and no biases.
 
 #![expect(
     clippy::inline_always,
@@ -72,6 +72,12 @@ impl Embeddings {
         let deviation = 1.0 / (dimension as f64).sqrt();
         let sides = sizes.map(|size| normal_vector(rng, deviation, size * dimension));
         Self::new(dimension, sides)
+    }
+
+    /// Returns the embedding of one entity.
+    #[inline]
+    pub fn vector(&self, side: usize, entity: u32) -> &[f32] {
+        &self.sides[side][entity as usize * self.width..][..self.width]
     }
 
     /// Applies the updates in order. If `both_sided` is true, also updates the partners and

@@ -1,4 +1,11 @@
 //! Experiments on arrangements. Each struct's fields are its axes.
+//!
+//! The submodules repeat the paper's experiments. This file has their data, and our own experiments.
+
+pub(crate) mod figure_3;
+mod protocol;
+pub(crate) mod table_1;
+pub(crate) mod table_2;
 
 use harness_cell::ranges::{BoundedInt, Positive};
 use harness_cell::{
@@ -10,9 +17,8 @@ use rand_chacha::ChaCha8Rng;
 use serde::Deserialize;
 
 use crate::arrangements::{Arrangement, Examples};
-use crate::associations::{Counts, Instance};
+use crate::associations::{COLUMNS, Counts, Instance};
 use crate::embeddings::{Embeddings, Update};
-use crate::task::Task;
 
 // ── Data ─────────────────────────────────────────────────────────────────────────────────────────
 
@@ -32,8 +38,15 @@ pub(crate) struct AssociationSetup {
 #[derive(Clone, Copy, Debug, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 enum DataKind {
+    /// The paper's block matrix.
+    StochasticBlocks,
     Blocks,
     Ratings,
+}
+
+/// Returns the number of blocks, which is that of the columns' classes.
+fn block_count(instance: &Instance) -> usize {
+    instance.classes[COLUMNS].last().map_or(1, |last| last + 1)
 }
 
 impl Shared for AssociationSetup {
@@ -54,6 +67,7 @@ impl Shared for AssociationSetup {
     fn make(&self, setup: &Setup<'_, '_>) -> Result<Instance, CellError> {
         let rng = &mut setup.stream("data")?;
         let draw = match self.data {
+            DataKind::StochasticBlocks => Instance::stochastic_blocks,
             DataKind::Blocks => Instance::blocks,
             DataKind::Ratings => Instance::ratings,
         };
@@ -67,7 +81,7 @@ impl Shared for AssociationSetup {
 
     fn bytes(instance: &Instance) -> usize {
         // Each pair is stored once, plus one entry for each of its two entities.
-        40 * instance.associations.pairs.len()
+        24 * instance.associations.pairs.len()
     }
 }
 
@@ -211,7 +225,7 @@ struct Training<'a> {
 
 /// Several runs on the same associations, each with its own initialisation and examples.
 struct RunGroup<'a> {
-    task: &'a dyn Task,
+    instance: &'a Instance,
     settings: GroupSettings,
     trainings: Vec<Training<'a>>,
     updates: Vec<Update>,
@@ -220,10 +234,10 @@ struct RunGroup<'a> {
 impl<'a> RunGroup<'a> {
     fn new(
         cell: &CellContext<'_>,
-        task: &'a dyn Task,
+        instance: &'a Instance,
         settings: GroupSettings,
     ) -> Result<Self, CellError> {
-        let associations = task.associations();
+        let associations = &instance.associations;
         let sizes = associations
             .sides
             .each_ref()
@@ -247,7 +261,7 @@ impl<'a> RunGroup<'a> {
         }
 
         Ok(Self {
-            task,
+            instance,
             settings,
             trainings,
             updates: Vec::new(),
@@ -256,7 +270,7 @@ impl<'a> RunGroup<'a> {
 
     /// Trains each run on `count` more examples.
     fn learn(&mut self, count: u64) {
-        let associations = self.task.associations();
+        let associations = &self.instance.associations;
         let rate = self.settings.rate as f32;
         let both_sided = self.settings.moves == UpdatedSides::Two;
 
@@ -275,7 +289,7 @@ impl<'a> RunGroup<'a> {
         mean(
             self.trainings
                 .iter()
-                .map(|training| self.task.quality(&training.embeddings)),
+                .map(|training| training.embeddings.quality(&self.instance.classes)),
         )
     }
 }
@@ -301,14 +315,7 @@ pub(crate) struct ExamplesToTarget {
 
 impl Experiment for ExamplesToTarget {
     fn run(&self, cell: &CellContext<'_>) -> CellResult {
-        self.run_on(cell, &*cell.shared::<AssociationSetup>()?)?;
-        Ok(Outcome::Done)
-    }
-}
-
-impl ExamplesToTarget {
-    /// Records the examples needed, and returns the quality at which training stopped.
-    pub(crate) fn run_on(&self, cell: &CellContext<'_>, task: &dyn Task) -> Result<f64, CellError> {
+        let instance = cell.shared::<AssociationSetup>()?;
         let settings = GroupSettings {
             arrangement: self.arrangement,
             moves: self.moves,
@@ -317,7 +324,7 @@ impl ExamplesToTarget {
             trainings: *self.trainings,
             length: self.examples.size(),
         };
-        let mut group = RunGroup::new(cell, task, settings)?;
+        let mut group = RunGroup::new(cell, &instance, settings)?;
 
         let levels = [*self.level * 2.0 / 3.0, *self.level];
         let mut examples_needed = [*self.examples as f64; 2];
@@ -346,7 +353,7 @@ impl ExamplesToTarget {
             ("needed-early", examples_needed[0]),
             ("needed", examples_needed[1]),
         ])?;
-        Ok(previous_quality)
+        Ok(Outcome::Done)
     }
 }
 
@@ -372,7 +379,7 @@ impl Experiment for QualityCurve {
             trainings: *self.trainings,
             length: cell.last_step() as usize,
         };
-        let mut group = RunGroup::new(cell, &*instance, settings)?;
+        let mut group = RunGroup::new(cell, &instance, settings)?;
 
         let mut examples_seen = 0;
         for examples in cell.checkpoints() {

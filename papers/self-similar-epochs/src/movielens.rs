@@ -8,11 +8,10 @@ use serde::Deserialize;
 use crate::associations::{Associations, COLUMNS, ROWS};
 use crate::budgets::BudgetSweep;
 use crate::embeddings::{Embeddings, dot};
-use crate::experiments::ExamplesToTarget;
 use crate::task::Task;
 use crate::word2vec::Word2Vec;
 
-const DATASET: &str = "movielens-100k";
+pub(crate) const DATASET: &str = "movielens-100k";
 
 /// The lowest rating that counts as an association.
 const LIKED: f64 = 3.0;
@@ -30,7 +29,7 @@ struct Ratings {
 }
 
 /// Returns the associations in rows of (user, film, rating, time), from the oldest to the newest.
-fn liked_pairs(table: &Dataset) -> Vec<[u32; 2]> {
+pub(crate) fn liked_pairs(table: &Dataset) -> Vec<[u32; 2]> {
     let mut liked: Vec<_> = (0..table.rows)
         .map(|row| table.row(row))
         .filter(|row| row.len() >= 4 && row[2] >= LIKED)
@@ -43,7 +42,7 @@ fn liked_pairs(table: &Dataset) -> Vec<[u32; 2]> {
 }
 
 /// Returns the distinct users and films, sorted.
-fn entities(pairs: &[[u32; 2]]) -> [Vec<u32>; 2] {
+pub(crate) fn entities(pairs: &[[u32; 2]]) -> [Vec<u32>; 2] {
     [ROWS, COLUMNS].map(|side| {
         let mut ids: Vec<u32> = pairs.iter().map(|pair| pair[side]).collect();
         ids.sort_unstable();
@@ -53,7 +52,7 @@ fn entities(pairs: &[[u32; 2]]) -> [Vec<u32>; 2] {
 }
 
 /// Replaces users and films by their indices in `ids`, and drops the pairs that have none.
-fn renumber(pairs: &[[u32; 2]], ids: &[Vec<u32>; 2]) -> Vec<[u32; 2]> {
+pub(crate) fn renumber(pairs: &[[u32; 2]], ids: &[Vec<u32>; 2]) -> Vec<[u32; 2]> {
     pairs
         .iter()
         .filter_map(|[user, film]| {
@@ -65,16 +64,26 @@ fn renumber(pairs: &[[u32; 2]], ids: &[Vec<u32>; 2]) -> Vec<[u32; 2]> {
 }
 
 /// Returns the mean cosine between the user's and the film's embedding in each pair.
-fn mean_cosine(embeddings: &Embeddings, pairs: &[[u32; 2]]) -> f64 {
-    let width = embeddings.width;
+pub(crate) fn mean_cosine(embeddings: &Embeddings, pairs: &[[u32; 2]]) -> f64 {
     let cosines = pairs.iter().map(|pair| {
-        let [user, film] = [ROWS, COLUMNS]
-            .map(|side| &embeddings.sides[side][pair[side] as usize * width..][..width]);
+        let [user, film] = [ROWS, COLUMNS].map(|side| embeddings.vector(side, pair[side]));
         let norms = (dot(user, user) * dot(film, film)).sqrt();
         // An output vector of word2vec is zero until its word is first drawn.
         f64::from(dot(user, film) / norms.max(f32::MIN_POSITIVE))
     });
     cosines.sum::<f64>() / pairs.len() as f64
+}
+
+/// Returns the pairs with their films shuffled among the users. Every user and film is as frequent as
+/// before, so popularity alone gives no gap to them.
+pub(crate) fn equally_popular(pairs: &[[u32; 2]], rng: &mut impl Rng) -> Vec<[u32; 2]> {
+    let mut films: Vec<u32> = pairs.iter().map(|pair| pair[COLUMNS]).collect();
+    shuffle(rng, &mut films);
+    pairs
+        .iter()
+        .zip(films)
+        .map(|(pair, film)| [pair[ROWS], film])
+        .collect()
 }
 
 fn refusal() -> Outcome {
@@ -114,13 +123,9 @@ impl Ratings {
         })
     }
 
-    /// Replaces the negatives by the held-out pairs with their films shuffled among the users. Every
-    /// user and film is then equally frequent on both sides, so popularity alone gives no gap.
-    fn match_popularity(&mut self, rng: &mut impl Rng) {
-        let mut films: Vec<u32> = self.positives.iter().map(|pair| pair[COLUMNS]).collect();
-        shuffle(rng, &mut films);
-        let pairs = self.positives.iter().zip(films);
-        self.negatives = pairs.map(|(pair, film)| [pair[ROWS], film]).collect();
+    /// Returns the cosine gap: the mean cosine of the positive pairs minus that of the negative ones.
+    fn quality(&self, embeddings: &Embeddings) -> f64 {
+        mean_cosine(embeddings, &self.positives) - mean_cosine(embeddings, &self.negatives)
     }
 }
 
@@ -129,62 +134,33 @@ impl Task for Ratings {
         &self.training
     }
 
-    /// Returns the cosine gap: the mean cosine of the positive pairs minus that of the negative ones.
-    fn quality(&self, embeddings: &Embeddings) -> f64 {
-        mean_cosine(embeddings, &self.positives) - mean_cosine(embeddings, &self.negatives)
-    }
-
     fn word2vec_quality(&self, model: &Word2Vec) -> f64 {
         let [films_from_users, users_from_films] = model.predictors();
         0.5 * (self.quality(&films_from_users) + self.quality(&users_from_films))
     }
 }
 
-/// An experiment with the ratings in place of synthetic data.
+/// The released trainer on the ratings. If `IS_MATCHED`, the negatives are as popular as the held-out pairs.
 #[derive(Debug, Deserialize)]
 #[serde(transparent)]
-pub(crate) struct OnRatings<E, const IS_MATCHED: bool = false>(E);
+pub(crate) struct OnRatings<const IS_MATCHED: bool>(BudgetSweep);
 
-fn on_ratings(
-    cell: &CellContext<'_>,
-    is_matched: bool,
-    run: impl FnOnce(&Ratings) -> CellResult,
-) -> CellResult {
-    let Some(mut ratings) = Ratings::split(cell.dataset(DATASET)?, &mut cell.stream("data")?)
-    else {
-        return Ok(refusal());
-    };
-    if is_matched {
-        ratings.match_popularity(&mut cell.stream("compared")?);
-    }
-    run(&ratings)
-}
-
-impl<const IS_MATCHED: bool> Experiment for OnRatings<ExamplesToTarget, IS_MATCHED> {
+impl<const IS_MATCHED: bool> Experiment for OnRatings<IS_MATCHED> {
     fn datasets(&self) -> Vec<&'static str> {
         vec![DATASET]
     }
 
     fn run(&self, cell: &CellContext<'_>) -> CellResult {
-        on_ratings(cell, IS_MATCHED, |ratings| {
-            cell.scalar("quality", self.0.run_on(cell, ratings)?)?;
-            Ok(Outcome::Done)
-        })
+        let Some(mut ratings) = Ratings::split(cell.dataset(DATASET)?, &mut cell.stream("data")?)
+        else {
+            return Ok(refusal());
+        };
+        if IS_MATCHED {
+            ratings.negatives = equally_popular(&ratings.positives, &mut cell.stream("compared")?);
+        }
+        self.0.run_on(cell, &ratings)
     }
 }
-
-impl<const IS_MATCHED: bool> Experiment for OnRatings<BudgetSweep, IS_MATCHED> {
-    fn datasets(&self) -> Vec<&'static str> {
-        vec![DATASET]
-    }
-
-    fn run(&self, cell: &CellContext<'_>) -> CellResult {
-        on_ratings(cell, IS_MATCHED, |ratings| self.0.run_on(cell, ratings))
-    }
-}
-
-/// Like [`OnRatings`], with negatives that are as popular as the held-out pairs.
-pub(crate) type OnTastes<E> = OnRatings<E, true>;
 
 /// Rejects a user's table that does not hold enough ratings.
 #[derive(Debug, Deserialize)]
@@ -240,7 +216,7 @@ mod tests {
     #[test]
     fn equally_popular_negatives_give_a_gap_to_tastes_but_not_to_popularity() {
         let mut ratings = two_blocks();
-        ratings.match_popularity(&mut ChaCha8Rng::seed_from_u64(2));
+        ratings.negatives = equally_popular(&ratings.positives, &mut ChaCha8Rng::seed_from_u64(2));
 
         // All users are alike, and each film has its own angle to them.
         let films = (0..40).flat_map(|film| [1.0, f64::from(film)]).collect();

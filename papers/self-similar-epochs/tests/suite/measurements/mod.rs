@@ -2,6 +2,7 @@
 //!
 //! A test draws its data and its examples from the same random streams as the cell.
 
+mod published;
 mod sampling;
 mod similarity;
 mod tasks;

@@ -36,14 +36,18 @@ fn a_row_of_a_block_matrix_draws_nine_tenths_of_its_columns_from_its_class() {
     assert_eq!(blocks.classes, [[0, 0, 0, 1, 1, 1]; 2]);
     for (row, partners) in (0..).zip(&blocks.associations.sides[ROWS].partners) {
         assert_eq!(partners.len(), 6);
-        near(partners.iter().map(|(_, count)| count).sum(), 20_000.0, 0.0);
+        near(
+            partners.iter().map(|(_, count)| f64::from(*count)).sum(),
+            20_000.0,
+            0.0,
+        );
         for &(column, count) in partners {
             let from_class = if row / 3 == column / 3 {
                 0.9 / 3.0
             } else {
                 0.0
             };
-            assert_frequency(count, 20_000.0, from_class + 0.1 / 6.0);
+            assert_frequency(count.into(), 20_000.0, from_class + 0.1 / 6.0);
         }
     }
 }

@@ -30,7 +30,7 @@ pub(super) fn instance(cells: &Cells, data: &str) -> Instance {
 }
 
 /// Returns the cosine, or 0 if either vector is zero.
-fn cosine(x: &[f32], y: &[f32]) -> f64 {
+pub(super) fn cosine(x: &[f32], y: &[f32]) -> f64 {
     let [x, y] = [x, y].map(|vector| vector.iter().copied().map(f64::from).collect::<Vec<_>>());
     let norms = norm(&x) * norm(&y);
     if norms > 0.0 {

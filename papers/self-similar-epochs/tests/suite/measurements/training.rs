@@ -7,7 +7,7 @@ use self_similar_epochs::arrangements::{Arrangement, Examples};
 use self_similar_epochs::associations::Associations;
 use self_similar_epochs::embeddings::{Embeddings, Update};
 
-use super::tasks::{Films, SHAPE, Vectors, class_contrast, instance};
+use super::tasks::{SHAPE, Vectors, class_contrast, instance};
 use crate::near;
 
 const TRAINER: &str = "rate=0.08 dimension=5 trainings=2";
@@ -128,27 +128,6 @@ fn a_level_that_is_crossed_twice_counts_the_first_time() {
     let level = 1.5 * (quality[peak] - 1e-13);
     let metrics = cells.run("training", &format!("{axes} every=1 level={level}"), &[]);
     metrics.assert("needed-early", peak as f64 + 1.0);
-}
-
-#[test]
-fn training_on_film_ratings_stops_when_the_held_out_pairs_reach_the_target() {
-    let films = Films::new();
-    let gap = curve(
-        &films.cells,
-        &films.training,
-        Arrangement::Coordinated,
-        "one",
-        &|sides| films.cosine_gap(sides),
-    );
-    let level = 0.2 * gap[2] + 0.8 * gap[3];
-    assert!(gap[..3].iter().all(|gap| *gap < level), "{gap:?}");
-
-    let axes = format!(
-        "{TRAINER} arrangement=coordinated moves=one examples=2080 every=600 level={level}"
-    );
-    let metrics = films.cells.run("movielens", &axes, &[]);
-    metrics.assert("needed", 1680.0);
-    metrics.assert("quality", gap[3]);
 }
 
 #[test]

@@ -5,6 +5,8 @@
 pub mod chain;
 pub mod convolution;
 mod digits;
+mod figure_2;
+mod figure_4;
 pub mod interface;
 pub mod method;
 mod mnist;
@@ -19,17 +21,18 @@ use harness_cell::{Paper, Runner};
 /// The paper's manifest and experiments.
 pub static PAPER: Paper = Paper {
     slug: "lipschitz-seqlip",
-    manifest: include_str!("../paper.toml"),
+    manifest: concat!(
+        include_str!("../paper.toml"),
+        "\n#:file manifest/figures.toml\n",
+        include_str!("../manifest/figures.toml"),
+    ),
     experiments: &[
-        Runner::of::<random_layers::TwoLayers>("two-layers"),
-        Runner::with_setup::<random_layers::BoundsByDepth, random_layers::IndependentBases>(
+        Runner::of::<figure_4::Figure4>("figure-4"),
+        Runner::with_setup::<figure_2::BoundsByDepth, figure_2::IndependentBases>(
             "independent-bases",
         ),
         Runner::with_setup::<trained::SmoothFunctionNetwork, trained::SmoothFunction>(
             "smooth-function",
-        ),
-        Runner::with_setup::<trained::SmoothFunctionNetwork, released::ReleasedOnTrained>(
-            "released-function",
         ),
         Runner::of::<released::ReleasedOnTwoLayers>("released-two-layers"),
         Runner::with_setup::<digits::NarrowClassifier, digits::Digits>("digits"),

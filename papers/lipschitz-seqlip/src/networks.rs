@@ -34,12 +34,17 @@ pub(crate) fn smooth_inputs(samples: usize, rng: &mut impl Rng) -> Vec<f64> {
     normal_vector(rng, 2.0, 2 * samples)
 }
 
-/// Draws inputs from 2 N(0, I₂) and targets from an approximate Gaussian process with length scale
-/// 1.
+/// Draws inputs from 2 N(0, I₂) and their targets from [`gaussian_process`].
 pub fn smooth_function(samples: usize, rng: &mut impl Rng) -> (Vec<f64>, Vec<f64>) {
-    const WAVES: usize = 256;
     let inputs = smooth_inputs(samples, rng);
+    let values = gaussian_process(&inputs, rng);
+    (inputs, values)
+}
 
+/// Draws a function of two inputs, and returns its values at the concatenated points. It is a sum of
+/// random waves, which approximates a Gaussian process with the kernel exp(−½‖x − y‖²).
+pub fn gaussian_process(inputs: &[f64], rng: &mut impl Rng) -> Vec<f64> {
+    const WAVES: usize = 256;
     let waves: Vec<[f64; 4]> = (0..WAVES)
         .map(|_| {
             let [amplitude, x, y] = [0; 3].map(|_| standard_normal(rng));
@@ -47,14 +52,13 @@ pub fn smooth_function(samples: usize, rng: &mut impl Rng) -> (Vec<f64>, Vec<f64
         })
         .collect();
 
-    let values = inputs
+    inputs
         .chunks_exact(2)
         .map(|point| {
             let term = |[a, x, y, b]: &[f64; 4]| a * cos(x * point[0] + y * point[1] + b);
             (2.0 / WAVES as f64).sqrt() * waves.iter().map(term).sum::<f64>()
         })
-        .collect();
-    (inputs, values)
+        .collect()
 }
 
 /// Returns the concatenated points of a grid on |x|∞ ≤ `half_side`.

@@ -1,19 +1,18 @@
 //! Experiments on random layers.
 
-use std::f64::consts::{FRAC_1_PI, PI};
+use std::f64::consts::FRAC_1_PI;
 
-use harness_cell::ranges::{AtLeastOne, BoundedInt, Fraction, OpenFraction};
-use harness_cell::{CellContext, CellError, CellResult, Experiment, Outcome, Setup, Shared};
+use harness_cell::ranges::{AtLeastOne, BoundedInt, Fraction};
+use harness_cell::{CellContext, CellResult, Experiment, Outcome};
 use harness_numerics::kernels::{axpy, dot, norm};
 use harness_numerics::normal::normal_vector;
-use kit_spectra::{Matrix, Svd, orthonormal};
-use libm::{exp, log, pow};
+use kit_spectra::{Matrix, orthonormal};
 use rand::Rng;
 use serde::Deserialize;
 
 use crate::chain::{Chain, autolip, largest_partial_sum, mean_partial_sum};
 use crate::convolution::{Convolution, LanczosMethod, Linear, OneLarger, PowerMethod};
-use crate::networks::{grid, spiked};
+use crate::networks::grid;
 
 /// The alignment of the singular vectors of consecutive layers.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
@@ -31,166 +30,6 @@ impl Bases {
             Self::Own => chain,
             Self::Aligned => chain.aligned(),
         }
-    }
-}
-
-// ── Two layers ───────────────────────────────────────────────────────────────────────────────────
-
-/// The singular values of a square matrix.
-#[derive(Clone, Copy, Debug, Deserialize)]
-#[serde(
-    untagged,
-    expecting = "expected a number between 0 and 1, or `gaussian`"
-)]
-enum Spectrum {
-    /// 1, r, …, r.
-    Spiked(OpenFraction),
-    /// The singular values of a Gaussian matrix.
-    Entries(Entries),
-}
-
-impl Spectrum {
-    fn draw(self, n: usize, rng: &mut impl Rng) -> Svd {
-        match self {
-            Self::Spiked(second) => spiked(n, n, *second, rng),
-            Self::Entries(Entries::Gaussian) => {
-                Matrix::new(n, normal_vector(rng, 1.0, n * n)).svd()
-            }
-        }
-    }
-}
-
-#[derive(Clone, Copy, Debug, Deserialize)]
-#[serde(rename_all = "kebab-case")]
-enum Entries {
-    Gaussian,
-}
-
-/// The factor by which the product of norms overestimates the constant of two layers.
-#[derive(Debug, Deserialize)]
-#[serde(deny_unknown_fields, rename_all = "kebab-case")]
-pub(crate) struct TwoLayers {
-    width: BoundedInt<2, 24>,
-    networks: AtLeastOne,
-    spectrum: Spectrum,
-    bases: Bases,
-}
-
-impl Experiment for TwoLayers {
-    fn run(&self, cell: &CellContext<'_>) -> CellResult {
-        let mut rng = cell.stream("matrices")?;
-        let n = self.width.size();
-        let mut sum = 0.0;
-        for _ in 0..self.networks.get() {
-            cell.check_stop()?;
-            let layers = vec![
-                self.spectrum.draw(n, &mut rng),
-                self.spectrum.draw(n, &mut rng),
-            ];
-            let chain = self.bases.apply_to(Chain { layers });
-            // W₁ is invertible, so every pattern occurs and this is the exact constant.
-            sum += log(chain.autolip() / chain.interfaces()[0].exact());
-        }
-
-        let overestimate = exp(sum / self.networks.get() as f64);
-        cell.scalars(&[
-            ("overestimate", overestimate),
-            ("over-law", overestimate * mean_partial_sum(n as f64)),
-        ])?;
-        Ok(Outcome::Done)
-    }
-}
-
-// ── Many layers with independent bases ───────────────────────────────────────────────────────────
-
-/// Bounds relative to AutoLip, for random networks of increasing depth.
-#[derive(Debug, Deserialize)]
-#[serde(rename_all = "kebab-case")]
-pub(crate) struct BoundsByDepth {
-    width: BoundedInt<2, 1000>,
-    layers: BoundedInt<2, 32>,
-    second_value: OpenFraction,
-    bases: Bases,
-}
-
-impl Shared for BoundsByDepth {
-    const STREAMS: &'static [&'static str] = &["matrices"];
-    /// For 1, 2, … layers: greedy SeqLip, and the theorem's bound with and without the terms of the
-    /// second singular values.
-    type Made = Vec<[f64; 3]>;
-
-    fn make(&self, setup: &Setup<'_, '_>) -> Result<Self::Made, CellError> {
-        let mut rng = setup.stream("matrices")?;
-        let n = self.width.size();
-        let mut map = |outputs, inputs| spiked(outputs, inputs, *self.second_value, &mut rng);
-        let output = map(1, n);
-
-        let mut layers: Vec<Svd> = Vec::new();
-        let mut inner = 1.0;
-        let mut bounds = vec![[1.0; 3]];
-        for depth in 2..=self.layers.size() {
-            layers.push(map(n, if depth == 2 { 2 } else { n }));
-            let all = [&layers[..], std::slice::from_ref(&output)].concat();
-            let chain = self.bases.apply_to(Chain { layers: all });
-
-            // Adding a layer changes only the last interface.
-            let mut interfaces = chain.interfaces();
-            let outer = interfaces.pop().map_or(1.0, |last| last.greedy());
-            inner *= interfaces.pop().map_or(1.0, |last| last.greedy());
-
-            let theorem = chain.theorem();
-            let [full, first] =
-                [0, 1].map(|term| theorem.iter().map(|terms| terms[term]).product());
-            bounds.push([inner * outer / chain.autolip(), full, first]);
-        }
-        Ok(bounds)
-    }
-
-    fn bytes(bounds: &Self::Made) -> usize {
-        size_of_val(bounds.as_slice())
-    }
-}
-
-/// The gain per interface with independent singular vectors.
-#[derive(Debug, Deserialize)]
-#[serde(deny_unknown_fields, rename_all = "kebab-case")]
-pub(crate) struct IndependentBases {
-    width: BoundedInt<2, 1000>,
-    /// Whether the theorem's bound has the terms of the second singular values.
-    second_terms: bool,
-}
-
-impl Experiment for IndependentBases {
-    fn run(&self, cell: &CellContext<'_>) -> CellResult {
-        let predicted = mean_partial_sum(self.width.get() as f64);
-        let mut last = [0.0; 3];
-        for (interfaces, bounds) in cell.shared::<BoundsByDepth>()?.iter().enumerate() {
-            let [seqlip, with_second, without_second] = *bounds;
-            let theorem = if self.second_terms {
-                with_second
-            } else {
-                without_second
-            };
-            let values = [
-                ("seqlip", seqlip),
-                ("theorem", theorem),
-                ("law", pow(predicted, interfaces as f64)),
-                ("limit", pow(PI, -(interfaces as f64))),
-            ];
-            cell.at(interfaces as u64 + 1, &values)?;
-            last = [seqlip, theorem, interfaces as f64];
-        }
-
-        let [seqlip, theorem, interfaces] = last;
-        cell.scalars(&[
-            ("seqlip-over-law", pow(seqlip, 1.0 / interfaces) / predicted),
-            (
-                "theorem-over-law",
-                pow(theorem, 1.0 / interfaces) / predicted,
-            ),
-            ("seqlip-over-theorem", seqlip / theorem),
-        ])?;
-        Ok(Outcome::Done)
     }
 }
 

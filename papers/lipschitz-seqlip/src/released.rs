@@ -1,4 +1,4 @@
-//! The function `lipschitz_second_order_ub` of the authors' code, and experiments on it.
+//! The function `lipschitz_second_order_ub` of the authors' code, and an experiment on it.
 //!
 //! It multiplies by V where the formula has Vᵀ, so its value is not an upper bound. It also depends
 //! on the signs that the singular value decomposition happens to give the singular vectors.
@@ -11,7 +11,6 @@ use serde::Deserialize;
 
 use crate::chain::{Chain, SeqLip, scale_vectors};
 use crate::interface::Interface;
-use crate::trained::SmoothFunctionNetwork;
 
 /// Returns the value of the released function with exact maxima. [`Chain::released`] is the same
 /// function with the transpose corrected.
@@ -58,26 +57,6 @@ impl FunctionVariant {
             Self::Released => released_function(&seqlip.chain).unwrap_or(f64::NAN),
             Self::Corrected => seqlip.chain.released(&seqlip.maxima),
         }
-    }
-}
-
-/// The released function on trained networks, compared with the other bounds.
-#[derive(Debug, Deserialize)]
-#[serde(deny_unknown_fields, rename_all = "kebab-case")]
-pub(crate) struct ReleasedOnTrained {
-    function: FunctionVariant,
-}
-
-impl Experiment for ReleasedOnTrained {
-    fn run(&self, cell: &CellContext<'_>) -> CellResult {
-        let seqlip = &cell.shared::<SmoothFunctionNetwork>()?.seqlip;
-        let value = self.function.value(seqlip);
-        cell.scalars(&[
-            ("gain", seqlip.chain.autolip() / value),
-            ("over-seqlip", value / seqlip.bound()),
-            ("over-searchless", value / seqlip.chain.searchless()),
-        ])?;
-        Ok(Outcome::Done)
     }
 }
 

@@ -44,7 +44,7 @@ pub(crate) struct NetworkWithBounds {
     network: Perceptron,
     /// The training inputs.
     inputs: Vec<f64>,
-    pub(crate) seqlip: SeqLip,
+    seqlip: SeqLip,
     /// The bounds and their ratios, by metric name.
     bounds: Vec<(&'static str, f64)>,
 }

@@ -77,7 +77,7 @@ pub(super) fn searchless(maps: &[Matrix]) -> f64 {
     f64::midpoint(first.norm() * searchless(&maps[1..]), searchless(&merged))
 }
 
-/// Returns the bound of the poster's theorem, relative to the product of the norms.
+/// Returns the bound of Theorem 3, relative to the product of the norms.
 pub(super) fn theorem(maps: &[Matrix]) -> f64 {
     let factor = |pair: &[Matrix]| {
         let layers = [pair[0].svd(), pair[1].svd()];

@@ -6,7 +6,7 @@ use harness_numerics::kernels::norm;
 use harness_numerics::normal::normal_vector;
 use harness_testkit::{Cells, near};
 use kit_spectra::Matrix;
-use libm::{cbrt, pow};
+use libm::cbrt;
 use lipschitz_seqlip::PAPER;
 use lipschitz_seqlip::chain::Chain;
 use lipschitz_seqlip::convolution::{Convolution, Linear};
@@ -14,7 +14,7 @@ use lipschitz_seqlip::interface::Interface;
 use lipschitz_seqlip::networks::spiked;
 use lipschitz_seqlip::released::released_function;
 
-use super::naive::{autolip, corrected, estimate, max_over_patterns, theorem};
+use super::naive::{corrected, estimate, max_over_patterns, theorem};
 use crate::{climbed, gaussian, seeded_rng};
 
 /// fₙ = ½n·cₙ² + ½cₙ in five dimensions, where c₅ = 3/8.
@@ -45,38 +45,6 @@ fn the_exact_search_finds_the_maxima_that_the_greedy_one_misses() {
         misses += u32::from(expected[1] < 0.9999 * expected[0]);
     }
     assert!(misses >= 10, "{misses}");
-}
-
-#[test]
-fn the_overestimate_is_a_geometric_mean_over_the_networks() {
-    let cells = Cells::new(&PAPER);
-    let mut rng = cells.stream("matrices");
-    let mut draw = || spiked(5, 5, 0.3, &mut rng).matrix();
-    let spiked_pairs = (0..40).map(|_| [draw(), draw()]).collect();
-
-    let mut greedy_misses = false;
-    for (spectrum, pairs) in [
-        ("gaussian", gaussian_pairs(&cells, 5, 40)),
-        ("0.3", spiked_pairs),
-    ] {
-        let is_missed = |pair: &[Matrix; 2]| {
-            estimate(pair, 5, Interface::greedy) < 0.9999 * max_over_patterns(pair)
-        };
-        greedy_misses |= pairs.iter().any(is_missed);
-        let ratios = pairs
-            .iter()
-            .map(|pair| autolip(pair) / max_over_patterns(pair));
-        let mean = pow(ratios.product(), 1.0 / 40.0);
-
-        let [own, aligned] = ["own", "aligned"].map(|bases| {
-            let axes = format!("width=5 networks=40 spectrum={spectrum} bases={bases}");
-            cells.run("two-layers", &axes, &[])
-        });
-        own.assert("overestimate", mean);
-        own.assert("over-law", mean * F_5);
-        aligned.assert("overestimate", 1.0);
-    }
-    assert!(greedy_misses);
 }
 
 #[test]

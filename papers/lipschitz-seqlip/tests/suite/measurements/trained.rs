@@ -12,10 +12,8 @@ use kit_optimisers::{Adam, Betas};
 use kit_training::{Batches, Examples, Training, digits};
 use libm::{cos, log};
 use lipschitz_seqlip::PAPER;
-use lipschitz_seqlip::chain::Chain;
 use lipschitz_seqlip::interface::Interface;
 use lipschitz_seqlip::networks::Perceptron;
-use lipschitz_seqlip::released::released_function;
 
 use super::naive::{autolip, corrected, estimate, searchless, seqlip, theorem};
 
@@ -66,7 +64,7 @@ fn fit_smooth_function(cells: &Cells) -> (Perceptron, Vec<f64>) {
     (train(cells, examples, 1, 0.005), inputs)
 }
 
-fn all_active(interface: &Interface) -> f64 {
+pub(super) fn all_active(interface: &Interface) -> f64 {
     interface.product(&vec![1.0; interface.units()]).norm()
 }
 
@@ -157,30 +155,12 @@ fn a_search_loses_a_fraction_of_the_exact_bound() {
 }
 
 #[test]
-fn an_aligned_network_gains_nothing_at_the_posters_depths() {
+fn an_aligned_network_gains_nothing_at_the_published_depths() {
     for (layers, published) in [(4, 1.54), (5, 1.84), (7, 2.26), (10, 7.8)] {
         let axes = format!("{SMOOTH} layers={layers} bases=aligned search=greedy");
         let metrics = Cells::new(&PAPER).run("smooth-function", &axes, &[]);
         metrics.assert("gain", 1.0);
         metrics.assert("published-gain", published);
-    }
-}
-
-#[test]
-fn the_released_function_is_compared_with_the_bounds_of_the_same_network() {
-    let cells = Cells::new(&PAPER);
-    let maps = fit_smooth_function(&cells).0.maps();
-    let released = released_function(&Chain::new(&maps)).expect("full rank");
-
-    for (function, value) in [("released", released), ("corrected", corrected(&maps))] {
-        let metrics = cells.run(
-            "released-function",
-            &format!("{SMOOTH} function={function}"),
-            &[],
-        );
-        metrics.assert("gain", autolip(&maps) / value);
-        metrics.assert("over-seqlip", value / seqlip(&maps));
-        metrics.assert("over-searchless", value / searchless(&maps));
     }
 }
 

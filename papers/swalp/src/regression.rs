@@ -39,8 +39,12 @@ impl Regression {
             .chunks_exact(dimension)
             .map(|row| dot(row, &truth) + noise * standard_normal(rng))
             .collect();
+        Self::solve(inputs, targets)
+    }
 
-        // Solve the normal equations.
+    /// Solves the normal equations. Returns `None` if the inputs are rank-deficient.
+    pub fn solve(inputs: Vec<f64>, targets: Vec<f64>) -> Option<Self> {
+        let dimension = inputs.len().checked_div(targets.len())?;
         let mut gram = vec![0.0; dimension * dimension];
         let mut minimiser = vec![0.0; dimension];
         for (row, target) in inputs.chunks_exact(dimension).zip(&targets) {

@@ -362,6 +362,8 @@ fn values_without_sense_are_refused() {
         ("averaged-steps", counts),
         ("spacing", &[0.0, 0.3, -0.25]),
         ("step-size", &[0.0, -0.5]),
+        ("fractional-bits", &[-1.0, 1.5, 16.0]),
+        ("steps", &[0.0, 1.5]),
         ("chains", counts),
         ("relative-spacing", &[0.0, 1.0]),
         ("hidden-width", counts),
@@ -374,6 +376,7 @@ fn values_without_sense_are_refused() {
     for (experiment, axis, value) in [
         ("regression", "step-size", "1.5"),
         ("regression", "rows", "7"),
+        ("figure-2-left", "step-size", "0.5"),
         ("network", "word-length", "20"),
         ("network", "word-length", "8"),
         ("network", "average-from", "1000"),

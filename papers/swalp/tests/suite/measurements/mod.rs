@@ -2,6 +2,7 @@
 //!
 //! A test draws from the same random streams as the cell, and keeps every iterate.
 
+mod figures;
 mod limits;
 mod logistic;
 mod low_precision;

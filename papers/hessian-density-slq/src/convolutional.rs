@@ -1,7 +1,7 @@
 //! Outlier eigenvalues and gradient concentration in a convolutional network on Fashion-MNIST.
 
 mod channel;
-mod network;
+pub(crate) mod network;
 mod normalisation;
 #[cfg(test)]
 #[path = "../tests/unit/convolutional.rs"]
@@ -10,20 +10,23 @@ mod tests;
 use std::collections::VecDeque;
 
 use harness_cell::ranges::{BoundedInt, Positive};
-use harness_cell::{AxisError, CellContext, CellError, CellResult, End, Experiment, Outcome};
+use harness_cell::{
+    AxisError, CellContext, CellError, CellResult, Dataset, End, Experiment, Outcome,
+};
 use harness_numerics::kernels::{dot, squared_norm};
 use harness_numerics::normal::normal_vector;
 use harness_numerics::random::shuffle;
 use kit_spectra::Lanczos;
 use kit_vision::{Batch, Images};
+use rand::Rng;
 use serde::Deserialize;
 
-use self::network::Network;
+use self::network::{Network, Normalise};
 use crate::outliers::ITERATES;
 use crate::training::CLASSES;
 
 /// The output channels and stride of each convolution.
-const CONVOLUTIONS: [[usize; 2]; 4] = [[8, 2], [16, 2], [16, 1], [32, 2]];
+pub(crate) const CONVOLUTIONS: [[usize; 2]; 4] = [[8, 2], [16, 2], [16, 1], [32, 2]];
 const BATCH: usize = 64;
 const MAX_EPOCHS: u64 = 300;
 /// The mean of Fashion-MNIST's pixels, on a scale from 0 to 1.
@@ -35,7 +38,7 @@ const LOOK_BACK: u64 = 10;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-enum Variant {
+pub(crate) enum Variant {
     Plain,
     Normalised,
 }
@@ -68,30 +71,24 @@ impl Experiment for ConvolutionalSpectrum {
     }
 
     fn run(&self, cell: &CellContext<'_>) -> CellResult {
-        let images = match Images::of(cell.dataset("fashion-mnist")?) {
-            Ok(images) => images.normalised(PIXEL_MEAN, PIXEL_DEVIATION).split()[0].clone(),
-            Err(reason) => return Ok(Outcome::Skipped { reason }),
+        let data = cell.dataset("fashion-mnist")?;
+        let (images, mut rows) =
+            match sample(data, self.samples.size(), &mut cell.stream("digits")?) {
+                Ok(sample) => sample,
+                Err(reason) => return Ok(Outcome::Skipped { reason }),
+            };
+        let normalise = match self.network {
+            Variant::Plain => Normalise::No,
+            Variant::Normalised => Normalise::WithoutScales,
         };
-        if images.rows() < self.samples.size() {
-            let reason = format!(
-                "the dataset has only {} training images; lower `samples`",
-                images.rows()
-            );
-            return Ok(Outcome::Skipped { reason });
-        }
-
-        let mut rows: Vec<u32> = (0..images.rows() as u32).collect();
-        shuffle(&mut cell.stream("digits")?, &mut rows);
-        rows.truncate(self.samples.size());
-        let normalised = self.network == Variant::Normalised;
-        let network = Network::new(
+        let mut network = Network::new(
             images.shape()[1],
             &CONVOLUTIONS,
             images.classes(),
-            normalised,
+            normalise,
         );
         let point = network.initial(&mut cell.stream("weights")?);
-        let mut loss = TrainingLoss::new(network, &images, &rows, point.len());
+        let mut loss = TrainingLoss::new(&network, &images, rows.chunks(BATCH));
 
         let mut order = cell.stream("order")?;
         let mut full_gradient = vec![0.0; point.len()];
@@ -103,7 +100,7 @@ impl Experiment for ConvolutionalSpectrum {
                 return Ok(End::OutOfBudget.at(sgd.steps));
             }
             shuffle(&mut order, &mut rows);
-            sgd.epoch(&mut loss.network, &images, &rows);
+            sgd.epoch(&mut network, &images, &rows);
             value = loss.gradient(&sgd.point, &mut full_gradient);
         }
         if !value.is_finite() {
@@ -114,6 +111,28 @@ impl Experiment for ConvolutionalSpectrum {
         self.record_spectrum(cell, &mut loss, &sgd)?;
         Ok(Outcome::Done)
     }
+}
+
+/// Returns the standardised training images and `count` random rows, or the reason to refuse the table.
+pub(crate) fn sample<'a>(
+    data: &'a Dataset,
+    count: usize,
+    rng: &mut impl Rng,
+) -> Result<(Images<'a>, Vec<u32>), String> {
+    let [images, _] = Images::of(data)?
+        .normalised(PIXEL_MEAN, PIXEL_DEVIATION)
+        .split();
+    if images.rows() < count {
+        return Err(format!(
+            "the dataset has only {} training images; lower `samples`",
+            images.rows()
+        ));
+    }
+
+    let mut rows: Vec<u32> = (0..images.rows() as u32).collect();
+    shuffle(rng, &mut rows);
+    rows.truncate(count);
+    Ok((images, rows))
 }
 
 impl ConvolutionalSpectrum {
@@ -197,34 +216,38 @@ impl Sgd {
 
 /// The mean loss over a fixed partition of the training images into batches. Each batch is
 /// normalised with its own statistics, as in training.
-struct TrainingLoss {
-    network: Network,
-    batches: Vec<Batch>,
+pub(crate) struct TrainingLoss {
+    /// Each batch has its own copy of the network, which keeps its activations between products.
+    batches: Vec<(Network, Batch)>,
     direction: Vec<f32>,
     term: Vec<f32>,
 }
 
 impl TrainingLoss {
-    fn new(network: Network, images: &Images<'_>, rows: &[u32], parameters: usize) -> Self {
-        let mut batches = vec![Batch::default(); rows.len() / BATCH];
-        for (rows, batch) in rows.chunks(BATCH).zip(&mut batches) {
-            images.gather(rows, batch);
-        }
+    pub(crate) fn new<'r>(
+        network: &Network,
+        images: &Images<'_>,
+        partition: impl Iterator<Item = &'r [u32]>,
+    ) -> Self {
+        let batches = partition.map(|rows| {
+            let mut batch = Batch::default();
+            images.gather(rows, &mut batch);
+            (network.clone(), batch)
+        });
         Self {
-            network,
-            batches,
-            direction: vec![0.0; parameters],
-            term: vec![0.0; parameters],
+            batches: batches.collect(),
+            direction: vec![0.0; network.parameters()],
+            term: vec![0.0; network.parameters()],
         }
     }
 
     /// Returns the loss and writes its gradient to `out`.
-    fn gradient(&mut self, point: &[f32], out: &mut [f64]) -> f64 {
+    pub(crate) fn gradient(&mut self, point: &[f32], out: &mut [f64]) -> f64 {
         out.fill(0.0);
         let weight = 1.0 / self.batches.len() as f64;
         let mut loss = 0.0;
-        for batch in &self.batches {
-            loss += weight * self.network.gradient(point, batch, &mut self.term);
+        for (network, batch) in &mut self.batches {
+            loss += weight * network.gradient(point, batch, &mut self.term);
             accumulate(weight, &self.term, out);
         }
         loss
@@ -246,15 +269,16 @@ impl TrainingLoss {
         inside / all
     }
 
-    fn hessian_product(&mut self, point: &[f32], direction: &[f64], out: &mut [f64]) {
+    /// Writes a Hessian–vector product. `point` must be that of the last [`gradient`](Self::gradient).
+    pub(crate) fn hessian_product(&mut self, point: &[f32], direction: &[f64], out: &mut [f64]) {
         for (single, double) in self.direction.iter_mut().zip(direction) {
             *single = *double as f32;
         }
         out.fill(0.0);
-        for batch in &self.batches {
-            self.network
-                .hessian_product(point, &self.direction, batch, &mut self.term);
-            accumulate(1.0 / self.batches.len() as f64, &self.term, out);
+        let weight = 1.0 / self.batches.len() as f64;
+        for (network, batch) in &mut self.batches {
+            network.hessian_product(point, &self.direction, batch, &mut self.term);
+            accumulate(weight, &self.term, out);
         }
     }
 }

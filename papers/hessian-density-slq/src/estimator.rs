@@ -132,11 +132,21 @@ impl QuadratureError {
 /// The weights of a rule's nodes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-enum NodeWeights {
+pub(crate) enum NodeWeights {
     /// The Gauss quadrature weights.
     Gauss,
     /// Equal weights, which the authors' code uses for raw eigenvalues.
     Equal,
+}
+
+impl NodeWeights {
+    /// Gives these weights to a Gauss quadrature rule.
+    pub(crate) fn apply(self, rule: Measure) -> Measure {
+        match self {
+            Self::Gauss => rule,
+            Self::Equal => Measure::uniform(rule.nodes),
+        }
+    }
 }
 
 /// The width of the smoothing kernel.
@@ -174,10 +184,7 @@ impl ProbeSamplingError {
         }
 
         let rule = spectrum.rule(probe, *self.products, method == Method::Lanczos);
-        match self.weights {
-            NodeWeights::Gauss => vec![rule],
-            NodeWeights::Equal => vec![Measure::uniform(rule.nodes)],
-        }
+        vec![self.weights.apply(rule)]
     }
 
     /// Draws the probes and returns their densities, indexed by variant and then by probe.
@@ -252,61 +259,6 @@ fn mean(densities: &[Vec<f64>]) -> Vec<f64> {
     (0..densities[0].len())
         .map(|index| sum_at(index) / count)
         .collect()
-}
-
-/// The smallest density that is drawn. One eigenvalue in a thousand peaks about fifty times higher.
-const MIN_PLOTTED_DENSITY: f64 = 1e-3;
-
-/// The exact and the estimated densities, for plotting.
-#[derive(Debug, Deserialize)]
-#[serde(deny_unknown_fields, rename_all = "kebab-case")]
-pub(crate) struct DensityPlot {
-    products: BoundedInt<1, 1000>,
-    probes: BoundedInt<1, 1000>,
-}
-
-impl Experiment for DensityPlot {
-    fn run(&self, cell: &CellContext<'_>) -> CellResult {
-        on_spectrum(cell, |spectrum| {
-            let width = spectrum.authors_width();
-            let around = Grid::around(spectrum.extreme_eigenvalues(), width);
-            let count = cell.last_step() as usize;
-            let spacing = around.spacing * around.count as f64 / count as f64;
-            let grid = Grid {
-                spacing,
-                count,
-                ..around
-            };
-
-            let mut rng = cell.substream("probe", "several")?;
-            let mut lanczos = Vec::new();
-            let mut chebyshev = Vec::new();
-            for _ in 0..*self.probes {
-                cell.check_stop()?;
-                let probe = spectrum.draw(&mut rng);
-                let reorthogonalise = true;
-                let damped = true;
-                let rule = spectrum.rule(&probe, *self.products, reorthogonalise);
-                lanczos.push(density(&rule, width, &grid));
-                let moments = spectrum.moments(&probe, *self.products);
-                chebyshev.push(density(&moments.measure(width, damped), width, &grid));
-            }
-
-            let exact = density(&spectrum.exact, width, &grid);
-            let lanczos = mean(&lanczos);
-            let chebyshev = mean(&chebyshev);
-            for (index, step) in cell.checkpoints().iter().enumerate() {
-                let values = [
-                    ("eigenvalue", grid.point(index)),
-                    ("exact", exact[index].max(MIN_PLOTTED_DENSITY)),
-                    ("lanczos", lanczos[index].max(MIN_PLOTTED_DENSITY)),
-                    ("chebyshev", chebyshev[index].max(MIN_PLOTTED_DENSITY)),
-                ];
-                cell.at(*step, &values)?;
-            }
-            Ok(Outcome::Done)
-        })
-    }
 }
 
 /// The distribution of the probes.

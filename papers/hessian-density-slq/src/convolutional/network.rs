@@ -16,11 +16,23 @@ use kit_vision::Batch;
 use rand::Rng;
 
 use super::channel::channels;
-use super::normalisation::Normalisation;
+use super::normalisation::{Normalisation, Scales};
+
+/// Whether batch normalisation follows each convolution.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Normalise {
+    No,
+    WithoutScales,
+    /// With a learned scale for each channel, as is usual.
+    WithScales,
+}
 
 /// Padded 3 × 3 convolutions, each with optional batch normalisation, a bias and ReLU, and then a
-/// dense layer. Normalisation has no gain, so both networks have the same parameters.
-pub(super) struct Network {
+/// dense layer.
+#[derive(Clone)]
+pub(crate) struct Network {
+    /// The fraction of each target that is spread evenly over all classes.
+    pub(crate) label_smoothing: f32,
     layers: Vec<Layer>,
     /// The tangents of the gradients of a layer's output and input.
     gradient_tangents: [Buffer; 2],
@@ -29,11 +41,11 @@ pub(super) struct Network {
 
 impl Network {
     /// Creates a network for greyscale images, with one convolution for each `[channels, stride]`.
-    pub(super) fn new(
+    pub(crate) fn new(
         side: usize,
         convolutions: &[[usize; 2]],
         classes: usize,
-        normalised: bool,
+        normalise: Normalise,
     ) -> Self {
         let mut layers = Vec::new();
         let mut size = [side; 2];
@@ -41,27 +53,41 @@ impl Network {
         let mut start = 0;
         for &[outputs, stride] in convolutions {
             let window = Window::new(size, [3; 2], [stride; 2], [1; 2]);
-            let layer = Layer::new(window, outputs, inputs, 3 * 3, start, normalised);
+            let layer = Layer::new(window, outputs, inputs, 3 * 3, start, normalise);
             size = window.output();
             inputs = outputs;
-            start = layer.biases.end;
+            start = layer.end();
             layers.push(layer);
         }
 
         // A dense layer is a convolution whose window covers the image.
         let window = Window::new(size, size, [1; 2], [0; 2]);
         let taps = size[0] * size[1];
-        layers.push(Layer::new(window, classes, inputs, taps, start, false));
+        layers.push(Layer::new(
+            window,
+            classes,
+            inputs,
+            taps,
+            start,
+            Normalise::No,
+        ));
 
         Self {
+            label_smoothing: 0.0,
             layers,
             gradient_tangents: Default::default(),
             scratch: Buffer::default(),
         }
     }
 
-    /// Draws normal weights with variance 2 / fan-in, or 1 / fan-in in the last layer. Biases are 0.
-    pub(super) fn initial(&self, rng: &mut impl Rng) -> Vec<f32> {
+    /// Returns the number of parameters.
+    pub(crate) fn parameters(&self) -> usize {
+        self.layers.last().map_or(0, Layer::end)
+    }
+
+    /// Draws normal weights with variance 2 / fan-in, or 1 / fan-in in the last layer. Biases are 0,
+    /// and scales 1.
+    pub(crate) fn initial(&self, rng: &mut impl Rng) -> Vec<f32> {
         let mut parameters = Vec::new();
         for (depth, layer) in self.layers.iter().enumerate() {
             let gain = if depth + 1 < self.layers.len() {
@@ -74,13 +100,14 @@ impl Network {
                 (deviation * standard_normal(rng)) as f32
             });
             parameters.resize(layer.biases.end, 0.0);
+            parameters.resize(layer.end(), 1.0);
         }
         parameters
     }
 
     /// Returns the batch's mean cross-entropy and writes its gradient to `out`. Panics unless the
     /// batch size is a multiple of [`LANES`].
-    pub(super) fn gradient(&mut self, parameters: &[f32], batch: &Batch, out: &mut [f32]) -> f64 {
+    pub(crate) fn gradient(&mut self, parameters: &[f32], batch: &Batch, out: &mut [f32]) -> f64 {
         let loss = self.forward_and_backward(parameters, batch);
         out.fill(0.0);
         let mut x = &batch.inputs;
@@ -89,20 +116,23 @@ impl Network {
                 .convolution
                 .add_gradient(x, &layer.dz, &mut out[layer.weights.clone()]);
             out[layer.biases.clone()].copy_from_slice(&layer.bias_gradient);
+            if let Some(scales) = &layer.scales {
+                out[scales.range.clone()].copy_from_slice(&scales.gradient);
+            }
             x = &layer.y;
         }
         loss
     }
 
     /// Writes the product of the Hessian of the batch's mean cross-entropy and `direction` to `out`.
-    pub(super) fn hessian_product(
+    /// The parameters and the batch must be those of the last [`gradient`](Self::gradient).
+    pub(crate) fn hessian_product(
         &mut self,
         parameters: &[f32],
         direction: &[f32],
         batch: &Batch,
         out: &mut [f32],
     ) {
-        self.forward_and_backward(parameters, batch);
         self.forward_tangents(parameters, direction, batch);
         self.backward_tangents(parameters, direction, batch, out);
     }
@@ -128,7 +158,7 @@ impl Network {
                 add(scratch, &mut layer.tangent);
             }
 
-            layer.activate_tangent(direction);
+            layer.activate_tangent([parameters, direction]);
             if depth < last {
                 relu::backward(&layer.y, &mut layer.tangent);
             }
@@ -151,7 +181,7 @@ impl Network {
         out.fill(0.0);
         for depth in (0..=last).rev() {
             let (before, layer) = split(&mut self.layers, depth);
-            layer.backward_tangent(dz, &mut out[layer.biases.clone()]);
+            layer.backward_tangent([parameters, direction], dz, out);
 
             // The weights' gradient is a product of the input and the output's gradient.
             let weights = layer.weights.clone();
@@ -198,11 +228,14 @@ impl Network {
             .zip(batch.labels.chunks(LANES));
         let losses =
             groups.map(|(logits, labels)| loss_and_gradient(logits, labels, 1.0 / examples as f32));
-        let loss = losses.sum::<f64>() / examples as f64;
+        let mut loss = losses.sum::<f64>() / examples as f64;
+        if self.label_smoothing > 0.0 {
+            loss += head.smooth_labels(self.label_smoothing, &batch.labels);
+        }
 
         for depth in (0..=last).rev() {
             let (before, layer) = split(&mut self.layers, depth);
-            layer.backward();
+            layer.backward(parameters);
             if let Some(before) = before {
                 layer.convolution.backward(
                     &parameters[layer.weights.clone()],
@@ -226,7 +259,8 @@ fn add(x: &[Lanes], y: &mut [Lanes]) {
     channels(1).for_each(|all| all.update(y, [x], |y, [x]| x + y));
 }
 
-/// A convolution with output z, optional normalisation, and a bias.
+/// A convolution with output z, optional normalisation and scales, and a bias.
+#[derive(Clone)]
 struct Layer {
     convolution: Convolution,
     /// The number of outputs of one example.
@@ -234,6 +268,7 @@ struct Layer {
     weights: Range<usize>,
     biases: Range<usize>,
     normalisation: Option<Normalisation>,
+    scales: Option<Scales>,
     /// The output, after the ReLU if one follows.
     y: Buffer,
     tangent: Buffer,
@@ -251,7 +286,7 @@ impl Layer {
         inputs: usize,
         taps: usize,
         start: usize,
-        normalised: bool,
+        normalise: Normalise,
     ) -> Self {
         let end = start + outputs * inputs * taps;
         Self {
@@ -259,12 +294,21 @@ impl Layer {
             outputs: outputs * window.output().iter().product::<usize>(),
             weights: start..end,
             biases: end..end + outputs,
-            normalisation: normalised.then(|| Normalisation::new(outputs)),
+            normalisation: (normalise != Normalise::No).then(|| Normalisation::new(outputs)),
+            scales: (normalise == Normalise::WithScales)
+                .then(|| Scales::new(end + outputs..end + 2 * outputs)),
             y: Buffer::default(),
             tangent: Buffer::default(),
             dz: Buffer::default(),
             bias_gradient: vec![0.0; outputs],
         }
+    }
+
+    /// Returns the index after the layer's last parameter.
+    fn end(&self) -> usize {
+        self.scales
+            .as_ref()
+            .map_or(self.biases.end, |scales| scales.range.end)
     }
 
     fn forward(&mut self, parameters: &[f32], groups: usize, x: &[Lanes]) {
@@ -274,32 +318,61 @@ impl Layer {
             .forward(&parameters[self.weights.clone()], x, &mut self.y);
         if let Some(normalisation) = &mut self.normalisation {
             normalisation.forward(&mut self.y);
+            if let Some(scales) = &self.scales {
+                scales.forward(parameters, &mut self.y);
+            }
         }
         add_biases(&parameters[self.biases.clone()], &mut self.y);
     }
 
     /// Turns the tangent of z into that of the output before the ReLU.
-    fn activate_tangent(&mut self, direction: &[f32]) {
+    fn activate_tangent(&mut self, point @ [_, direction]: [&[f32]; 2]) {
         if let Some(normalisation) = &mut self.normalisation {
             normalisation.forward_tangent(&mut self.tangent);
+            if let Some(scales) = &self.scales {
+                scales.forward_tangent(point, normalisation, &mut self.tangent);
+            }
         }
         add_biases(&direction[self.biases.clone()], &mut self.tangent);
     }
 
     /// Turns `dz` from the gradient of the output before the ReLU into that of z.
-    fn backward(&mut self) {
+    fn backward(&mut self, parameters: &[f32]) {
         sum_channels(&self.dz, &mut self.bias_gradient);
         if let Some(normalisation) = &mut self.normalisation {
+            if let Some(scales) = &mut self.scales {
+                scales.backward(parameters, normalisation, &mut self.dz);
+            }
             normalisation.backward(&mut self.dz);
         }
     }
 
     /// The tangent of [`backward`](Self::backward), in place on `tangent`.
-    fn backward_tangent(&self, tangent: &mut [Lanes], biases: &mut [f32]) {
-        sum_channels(tangent, biases);
+    fn backward_tangent(&self, point: [&[f32]; 2], tangent: &mut [Lanes], out: &mut [f32]) {
+        sum_channels(tangent, &mut out[self.biases.clone()]);
         if let Some(normalisation) = &self.normalisation {
+            if let Some(scales) = &self.scales {
+                scales.backward_tangent(point, normalisation, tangent, out);
+            }
             normalisation.backward_tangent(&self.dz, tangent);
         }
+    }
+
+    /// Returns what smoothing adds to the mean cross-entropy, and adds its gradient to `dz`. The
+    /// term is linear in the logits: `smoothing` × (the label's logit − the mean logit).
+    fn smooth_labels(&mut self, smoothing: f32, labels: &[u8]) -> f64 {
+        let classes = self.biases.len();
+        let mut sum = 0.0;
+        for (example, label) in labels.iter().enumerate() {
+            let (first, lane) = (example / LANES * classes, example % LANES);
+            for class in 0..classes {
+                let excess = f32::from(class == usize::from(*label)) - 1.0 / classes as f32;
+                let gradient = smoothing * excess / labels.len() as f32;
+                self.dz[first + class][lane] += gradient;
+                sum += f64::from(gradient * self.y[first + class][lane]);
+            }
+        }
+        sum
     }
 
     /// Writes (diag(p) − p pᵀ) ẏ / `examples`, where p is the softmax of the logits y.

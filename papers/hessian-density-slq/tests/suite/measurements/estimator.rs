@@ -188,26 +188,6 @@ fn the_sampling_error_averages_densities_within_a_group_and_errors_between_group
 }
 
 #[test]
-fn the_picture_shows_mean_densities_across_the_spectrum() {
-    let mut spectrum = Spectrum::new("plain", "fine");
-    spectrum.grid.spacing *= spectrum.grid.count as f64 / 150.0;
-    spectrum.grid.count = 150;
-    let points: Vec<u64> = (1..=150).collect();
-    let run = spectrum.run("picture", "products=30 probes=5", &points);
-
-    for (metric, measures) in [
-        ("exact", &[spectrum.exact()][..]),
-        ("lanczos", &spectrum.five_estimates("gauss", 30)),
-        ("chebyshev", &spectrum.five_estimates("damped", 30)),
-    ] {
-        for (index, value) in spectrum.mean_density(measures).iter().enumerate() {
-            run.assert_at(points[index], "eigenvalue", spectrum.grid.point(index));
-            run.assert_at(points[index], metric, value.max(0.001));
-        }
-    }
-}
-
-#[test]
 fn the_grid_has_three_points_per_width_and_a_margin_of_five_widths() {
     let grid = Grid::around([-0.5, 1.25], 0.6);
     near(

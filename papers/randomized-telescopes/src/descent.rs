@@ -4,11 +4,35 @@
 use harness_numerics::kernels::inlined::{axpy, dot};
 /// The random number generator for the objective's data.
 pub use rand_chacha::ChaCha8Rng as Random;
+use serde::Deserialize;
 
 use crate::telescope::{Costs, Sampling, Telescope, Tuner};
 
 /// The compute between two tunings, in full loops.
 const TUNING_INTERVAL: f64 = 5.0;
+
+/// How the step size depends on the ratio of the estimator's second moment to the full loop's.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum StepRule {
+    /// It does not depend on it.
+    #[default]
+    Unscaled,
+    /// It is multiplied by the ratio, as in equation 12, Algorithm 1 and the authors' code.
+    Multiplied,
+    /// It is divided by the ratio, as equations 8 and 13 require.
+    Divided,
+}
+
+impl StepRule {
+    pub(crate) fn factor(self, moment_ratio: f64) -> f64 {
+        match self {
+            Self::Unscaled => 1.0,
+            Self::Multiplied => moment_ratio,
+            Self::Divided => 1.0 / moment_ratio,
+        }
+    }
+}
 
 /// The state of SGD with randomized or fixed loop lengths.
 #[derive(Clone, Debug)]
@@ -21,6 +45,9 @@ pub struct Descent<'a, O, const N: usize> {
     pub longest: f64,
     /// The type of telescope to tune before the first step and periodically afterwards, if any.
     pub tuned: Option<Sampling>,
+    /// The rule whose factor multiplies each estimate, before clipping.
+    pub step_rule: StepRule,
+    step_factor: f64,
     /// Whether tuning uses [`Tuner::released_roulette`] instead of [`Tuner::best`].
     pub(crate) uses_roulette_tuner: bool,
     /// The initial value, lower bound and upper bound of each variable.
@@ -45,7 +72,7 @@ pub struct Descent<'a, O, const N: usize> {
 impl<'a, const N: usize, O: Objective<N>> Descent<'a, O, N> {
     /// Takes a step. If the telescope is due for tuning, takes a full-loop step first.
     pub fn step(&mut self) {
-        // 2: after the compute of every 5 full loops:
+        // 2: occasionally:
         if let Some(sampling) = self.tuned
             && self.compute >= self.next_tuning
         {
@@ -62,29 +89,32 @@ impl<'a, const N: usize, O: Objective<N>> Descent<'a, O, N> {
             .gradients(&self.x, &term.levels, data, gradients);
         let mut estimate = [0.0; N];
         for (weight, gradient) in term.weights.iter().zip(gradients) {
-            axpy(*weight, gradient, &mut estimate);
+            axpy(self.step_factor * weight, gradient, &mut estimate);
         }
         self.compute += term.cost;
 
-        // 8: x ← x − η·g
+        // 8: x ← x − η·s·g
         self.apply_gradient(&estimate);
     }
 
     fn tune(&mut self, sampling: Sampling) {
-        // 3: evaluate all levels; update Dₙ, the mean of ‖Gₙ − Gₙ₋₁‖²
+        // 3: evaluate all levels, to estimate Dₙ
         let levels: Vec<usize> = (0..=self.costs.last).collect();
         let mut gradients = vec![[0.0; N]; levels.len()];
         self.objective
             .gradients(&self.x, &levels, &mut self.rngs[0], &mut gradients);
         self.tuner.look(&gradients);
 
-        // 4: keep the levels that minimise Σ √(Dₙ·cₙ), always with the last
-        // 5: qₙ ∝ √(Dₙ / cₙ)
+        // 4: qₙ ∝ √(Dₙ / cₙ), on the levels that minimise Σ √(Dₙ·cₙ)
         self.telescope = if self.uses_roulette_tuner {
             self.tuner.released_roulette(&self.costs)
         } else {
             self.tuner.best(sampling, &self.costs)
         };
+
+        // 5: s ← (Σ Dₙ / qₙ) / E‖full gradient‖²
+        let moment_ratio = self.tuner.moment_ratio(&self.telescope, &self.costs);
+        self.step_factor = self.step_rule.factor(moment_ratio);
 
         self.compute += self.costs.of(&levels);
         self.next_tuning = self.compute + TUNING_INTERVAL * self.costs.full();
@@ -119,6 +149,8 @@ impl<'a, const N: usize, O: Objective<N>> Descent<'a, O, N> {
             step_sizes: [1.0, 0.0],
             longest: f64::INFINITY,
             tuned: None,
+            step_rule: StepRule::Unscaled,
+            step_factor: 1.0,
             uses_roulette_tuner: false,
             ranges,
             x: ranges.map(|[start, ..]| start),

@@ -1,5 +1,7 @@
 //! The experiments. Each struct's fields are its axes.
 
+pub(crate) mod figure_1;
+
 use std::iter::successors;
 
 use harness_cell::ranges::{BoundedInt, NonNegative, Positive};
@@ -9,7 +11,7 @@ use harness_numerics::random::uniform;
 use harness_numerics::spectrum::symmetric_eigenvalues;
 use serde::Deserialize;
 
-use crate::descent::{Descent, Objective, Random};
+use crate::descent::{Descent, Objective, Random, StepRule};
 use crate::linear::{FREE as UNCONSTRAINED, LinearLoop};
 use crate::ode::{Inference, Solver};
 use crate::rates::RateTuning;
@@ -243,6 +245,8 @@ pub(crate) struct EqualComputeComparison {
     clipping: Option<bool>,
     /// Whether the learning rate starts close to its optimum. Defaults to false.
     near_optimum: Option<bool>,
+    #[serde(default)]
+    step_rule: StepRule,
 }
 
 /// The problem. Each discriminant is the length of its shortest loop.
@@ -334,6 +338,7 @@ impl EqualComputeComparison {
                 let mut descent = Descent::new(problem, costs, ranges, telescope.clone(), rngs);
                 descent.step_sizes = [step_size, STEP_SIZE_DECAY];
                 descent.longest = self.max_norm();
+                descent.step_rule = self.step_rule;
                 descent.tuned = self.method.tuned_sampling();
                 descent.uses_roulette_tuner = self.method == Method::ReleasedRoulette;
                 descents.push(descent);

@@ -1,4 +1,6 @@
-//! Variational inference for the parameters of the Lotka–Volterra ODE `x' = x(a − by)`,
+//! Our smaller version of [`crate::lotka_volterra`], with random problems and a choice of solvers.
+//!
+//! It is variational inference for the parameters of the Lotka–Volterra ODE `x' = x(a − by)`,
 //! `y' = y(dx − c)`, with prey x and predators y observed at t = 1, …, 5.
 #![expect(clippy::inline_always, reason = "compiled for wider vectors")]
 

@@ -11,7 +11,7 @@ use harness_numerics::random::unit;
 use libm::exp2;
 use rand::Rng;
 
-use crate::roulette::RouletteTuner;
+use crate::greedy::{GreedyTuner, Model};
 
 /// The cost model: the loop at level n takes `2^n` steps.
 #[derive(Clone, Copy, Debug)]
@@ -42,6 +42,8 @@ pub enum Sampling {
     SingleSample,
     /// Russian roulette, with all differences up to the drawn one: `Σ_{i≤j} Δ_i/P(J ≥ i)`.
     Roulette,
+    /// The single-sample option of the authors' code: `Σ_{i≤j} Δ_i/q_i`. It is biased.
+    ReleasedSingleSample,
 }
 
 impl Sampling {
@@ -56,10 +58,13 @@ impl Sampling {
                     vec![-weight, weight]
                 }
             }
-            Self::Roulette => {
-                let inverse_tail = |i: usize| total / masses[i..].iter().sum::<f64>();
-                let shorter = (0..j).map(|i| inverse_tail(i) - inverse_tail(i + 1));
-                shorter.chain([inverse_tail(j)]).collect()
+            Self::Roulette | Self::ReleasedSingleSample => {
+                let weight = |i: usize| match self {
+                    Self::Roulette => total / masses[i..].iter().sum::<f64>(),
+                    _ => total / masses[i],
+                };
+                let shorter = (0..j).map(|i| weight(i) - weight(i + 1));
+                shorter.chain([weight(j)]).collect()
             }
         }
     }
@@ -78,8 +83,7 @@ pub struct Term {
     pub cost: f64,
 }
 
-/// An unbiased estimator of the gradient at the last selected level, with one term per selected
-/// level.
+/// An estimator of the gradient at the last selected level, with one term per selected level.
 #[derive(Clone, Debug)]
 pub struct Telescope(pub Vec<Term>);
 
@@ -159,8 +163,13 @@ impl Tuner {
 
     /// Returns the Russian roulette telescope that the authors' own roulette tuner selects.
     pub fn released_roulette(&self, costs: &Costs) -> Telescope {
-        let squares = &self.squares;
-        let (kept_levels, masses) = RouletteTuner { squares, costs }.tune();
+        let tuner = GreedyTuner {
+            model: Model::ReleasedRoulette,
+            last: costs.last,
+            squares: &self.squares,
+            cost: &|levels| costs.of(levels),
+        };
+        let (kept_levels, masses) = tuner.tune();
         Telescope::new(Sampling::Roulette, &kept_levels, &masses, costs)
     }
 
@@ -197,6 +206,19 @@ impl Tuner {
             row = predecessor;
         }
         Telescope::new(sampling, &kept_levels, &masses, costs)
+    }
+
+    /// Returns the second moment of an unbiased `telescope`, divided by that of the last level. For
+    /// roulette, it assumes independent differences.
+    pub fn moment_ratio(&self, telescope: &Telescope, costs: &Costs) -> f64 {
+        let (mut moment, mut row) = (0.0, 0);
+        for term in &telescope.0 {
+            // The last weight is the reciprocal of the probability that this difference is included.
+            let last = term.levels.len() - 1;
+            moment += term.weights[last] * self.square_and_cost(row, term.levels[last], costs).0;
+            row = term.levels[last] + 1;
+        }
+        moment / self.squares[costs.last]
     }
 
     /// Returns the mean square and cost of the difference between level `to` and a row's level.

@@ -1,6 +1,7 @@
 //! Tests against the fact sheet's reference values, identities and independent implementations, and
 //! of invalid axis values.
 
+mod figure_1;
 mod measurements;
 mod reference;
 
@@ -262,6 +263,8 @@ fn nonsense_is_refused_by_name() {
         ("step-size", &[0.0, -1.0]),
         ("step-sizes", &[0.0, 1.5, 21.0]),
         ("units", &[0.0, -1.0]),
+        ("horizon", &[2.0, 4.5, 10.0]),
+        ("steps", &[0.0, -1.0]),
     ];
     refuses_nonsense(&PAPER, nonsense);
     let runner = PAPER.runner("race").expect("the code has it");

@@ -1,24 +1,35 @@
-//! The tuner that the authors' code uses for the Russian roulette estimator.
+//! The greedy tuner of Algorithms 3 to 6 and of the authors' code.
 //!
-//! It minimises expected cost times `Σ_j E‖Δ_j‖²` by a greedy search over the levels.
-//!
-//! `Δ_j` is the difference of the gradients at consecutive selected levels, and J is the drawn
-//! index.
+//! It selects the levels that minimise an estimator's expected cost times its second moment. `Δ_j`
+//! is the difference of the gradients at consecutive selected levels, and J is the drawn index.
 
-use crate::telescope::Costs;
-
-/// The tuning problem.
-pub(crate) struct RouletteTuner<'a> {
-    /// The mean of `‖G_j − G_i‖²`, with one row for `G = 0` and then one for each i.
-    pub(crate) squares: &'a [f64],
-    pub(crate) costs: &'a Costs,
+/// The estimator whose probabilities, cost and second moment the tuner assumes.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Model {
+    /// Single sampling, as in Theorem 5.2.
+    SingleSample,
+    /// Russian roulette with independent differences, as in Theorem 5.4.
+    Roulette,
+    /// Russian roulette in the authors' code, whose second moment `Σ_j E‖Δ_j‖²` ignores the probabilities.
+    ReleasedRoulette,
 }
 
-impl RouletteTuner<'_> {
+/// The tuning problem.
+pub(crate) struct GreedyTuner<'a> {
+    pub(crate) model: Model,
+    /// The last level H.
+    pub(crate) last: usize,
+    /// The mean of `‖G_j − G_i‖²`, with one row for `G = 0` and then one for each i.
+    pub(crate) squares: &'a [f64],
+    /// The cost of the gradients at some ascending levels.
+    pub(crate) cost: &'a dyn Fn(&[usize]) -> f64,
+}
+
+impl GreedyTuner<'_> {
     /// Returns the selected levels and their unnormalised probabilities: the better result of
     /// removing levels from the full set and adding levels to the last one.
     pub(crate) fn tune(&self) -> (Vec<usize>, Vec<f64>) {
-        let last = self.costs.last;
+        let last = self.last;
         let removed = self.descend((0..=last).collect(), without_one_level);
         let added = self.descend(vec![last], |levels| with_one_more_level(levels, last));
 
@@ -47,24 +58,43 @@ impl RouletteTuner<'_> {
     /// Returns `E‖Δ_j‖²`. The small constant keeps the last level's probability positive.
     fn square(&self, kept_levels: &[usize], j: usize) -> f64 {
         let row = if j == 0 { 0 } else { kept_levels[j - 1] + 1 };
-        self.squares[row * (self.costs.last + 1) + kept_levels[j]] + 1e-9
+        self.squares[row * (self.last + 1) + kept_levels[j]] + 1e-9
     }
 
-    /// Returns the unnormalised probabilities for which `P(J ≥ j) ∝ √(E‖Δ_j‖²/extra cost of j)`.
+    /// Returns the cost of a step that draws index j.
+    fn term_cost(&self, kept_levels: &[usize], j: usize) -> f64 {
+        let first = if self.model == Model::SingleSample {
+            j.saturating_sub(1)
+        } else {
+            0
+        };
+        (self.cost)(&kept_levels[first..=j])
+    }
+
+    /// Returns the unnormalised probabilities: `√(E‖Δ_j‖²/cost of j)` for single sampling, and for
+    /// roulette those with `P(J ≥ j) ∝ √(E‖Δ_j‖²/extra cost of j)`.
     fn masses(&self, kept_levels: &[usize]) -> Vec<f64> {
         let count = kept_levels.len();
+        if self.model == Model::SingleSample {
+            let mass =
+                |j| (self.square(kept_levels, j) / self.term_cost(kept_levels, j)).sqrt() + 1e-7;
+            return (0..count).map(mass).collect();
+        }
+
         let mut tails = Vec::new();
         let mut previous_cost = 0.0;
         for j in 0..count {
-            let cost = self.costs.of(&kept_levels[..=j]);
+            let cost = self.term_cost(kept_levels, j);
             tails.push((self.square(kept_levels, j) / (cost - previous_cost)).sqrt());
             previous_cost = cost;
         }
 
         // The released code compares with Python's index `-i + 1`. A running maximum would need
         // `-(i + 1)`, so the tails can still increase, and negative masses are then set to 0.
-        for i in 0..count - 1 {
-            tails[count - 2 - i] = tails[count - 2 - i].max(tails[(count + 1 - i) % count]);
+        if self.model == Model::ReleasedRoulette {
+            for i in 0..count - 1 {
+                tails[count - 2 - i] = tails[count - 2 - i].max(tails[(count + 1 - i) % count]);
+            }
         }
 
         tails.push(0.0);
@@ -79,13 +109,27 @@ impl RouletteTuner<'_> {
         let weighted_cost: f64 = masses
             .iter()
             .enumerate()
-            .map(|(j, mass)| mass * self.costs.of(&kept_levels[..=j]))
+            .map(|(j, mass)| mass * self.term_cost(kept_levels, j))
             .sum();
         let mean_cost = weighted_cost / masses.iter().sum::<f64>();
-        let squares: f64 = (0..kept_levels.len())
-            .map(|j| self.square(kept_levels, j))
-            .sum();
-        mean_cost * squares
+        mean_cost * self.second_moment(kept_levels, &masses)
+    }
+
+    fn second_moment(&self, kept_levels: &[usize], masses: &[f64]) -> f64 {
+        let total: f64 = masses.iter().sum();
+        let weight = |j: usize| match self.model {
+            Model::SingleSample => total / masses[j],
+            Model::Roulette => total / masses[j..].iter().sum::<f64>(),
+            Model::ReleasedRoulette => 1.0,
+        };
+        (0..masses.len())
+            .map(|j| weight(j) * self.square(kept_levels, j))
+            .sum()
+    }
+
+    /// Returns the estimator's second moment divided by that of the last level.
+    pub(crate) fn moment_ratio(&self, kept_levels: &[usize]) -> f64 {
+        self.second_moment(kept_levels, &self.masses(kept_levels)) / self.square(&[self.last], 0)
     }
 }
 

@@ -44,22 +44,25 @@ impl Experiment for Figure8 {
         let rng = &mut cell.stream("order")?;
         let mut order: Vec<u32> = (0..images.rows() as u32).collect();
         let mut batch = Batch::default();
-        for epoch in 1..=cell.last_step() {
-            let step_size = *self.step_size / libm::exp2(((epoch - 1) / HALF_LIFE) as f64);
-            shuffle(rng, &mut order);
-            for rows in order.chunks_exact(BATCH_SIZE) {
-                cell.check_stop()?;
-                images.gather(rows, &mut batch);
-                network.update(&batch, self.sign_derivative, step_size);
-            }
-
-            if cell.checkpoints().contains(&epoch) {
+        let mut epoch = 0;
+        let outcome = cell.run_steps(
+            &mut network,
+            |network| {
+                let step_size = *self.step_size / libm::exp2((epoch / HALF_LIFE) as f64);
+                epoch += 1;
+                shuffle(rng, &mut order);
+                for rows in order.chunks_exact(BATCH_SIZE) {
+                    images.gather(rows, &mut batch);
+                    network.update(&batch, self.sign_derivative, step_size);
+                }
+            },
+            |network, _epoch| {
                 let [error, loss] = network.error_and_loss(&test_images);
-                cell.at(epoch, &[("error", error), ("loss", loss)])?;
-            }
-        }
+                [("error", error), ("loss", loss)]
+            },
+        )?;
 
         cell.scalar("training-error", network.error_and_loss(&images)[0])?;
-        Ok(Outcome::Done)
+        Ok(outcome)
     }
 }

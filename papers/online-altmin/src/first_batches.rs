@@ -13,7 +13,7 @@ use crate::mnist::{BATCH_SIZE, PIXEL_DEVIATION, PIXEL_MEAN};
 use crate::network::{Network, Start as Initialisation, Units as Activation};
 use crate::training::{self, Training};
 
-/// The number of training images. The others form the test set.
+/// The number of training images, if there are enough. The others form the test set.
 const TRAINING_IMAGES: usize = 8000;
 
 #[derive(Clone, Copy, Debug, Deserialize)]
@@ -81,8 +81,9 @@ impl Experiment for FirstBatches {
     fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let images = Labelled::of(cell.dataset(self.images.name())?, 1.0);
         let order = shuffled(images.rows(), &mut cell.stream("images")?);
-        let training_set = images.select(&order[..TRAINING_IMAGES]);
-        let test_set = images.select(&order[TRAINING_IMAGES..]);
+        let count = TRAINING_IMAGES.min(images.rows() - BATCH_SIZE);
+        let training_set = images.select(&order[..count]);
+        let test_set = images.select(&order[count..]);
         let inputs = standardise(&training_set.inputs);
         let test_inputs = standardise(&test_set.inputs);
         let examples = Examples {
@@ -95,7 +96,7 @@ impl Experiment for FirstBatches {
         let rng = &mut cell.stream("weights")?;
         let network = Network::random(widths, Activation::Relu, Initialisation::Uniform, rng);
 
-        let mut batches = Batches::of_epochs(TRAINING_IMAGES, BATCH_SIZE);
+        let mut batches = Batches::of_epochs(count, BATCH_SIZE);
         let mut batch = Batch::default();
         let rng = &mut cell.stream("order")?;
         cell.run_steps(

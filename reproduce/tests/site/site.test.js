@@ -67,7 +67,7 @@ test("a filtered list shows every claim that it counts, with the standing failur
   assert.ok(filters < first && first < DESK.height, "the filters and the list share a screen");
 
   const texts = await rows.allTextContents();
-  assert.ok(texts.some(text => /d-ladmm[^]*D7 Withdrawn\./.test(text)));
+  assert.ok(texts.some(text => /d-ladmm[^]*D7 Misread\. Withdrawn\./.test(text)));
   assert.ok(texts.some(text => /sparsified-sgd[^]*N9 Superseded by R4\./.test(text)));
   const isReplaced = texts.map(text => /Withdrawn\.|Superseded by/.test(text));
   assert.deepEqual(isReplaced, [...isReplaced].sort(), "the standing failures come first");

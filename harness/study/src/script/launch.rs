@@ -157,8 +157,12 @@ impl Script {
         call: &Call,
         callbacks: Callbacks<'_>,
     ) -> Result<(), Failure> {
+        let mut kept = self.originals.replaced_unrelated();
         if let Some(Loss::Unclear { file, copy }) = loss {
-            let notice = kept_notice(&relative(file, &self.listing.root), copy);
+            kept.push((file.clone(), copy.clone()));
+        }
+        for (file, copy) in kept {
+            let notice = kept_notice(&relative(&file, &self.listing.root), &copy);
             self.warn_once(&notice, callbacks);
         }
         if loss.is_none() {
@@ -438,7 +442,7 @@ pub(super) fn relative(file: &Path, root: &Path) -> String {
 
 fn kept_notice(name: &str, copy: &Path) -> String {
     format!(
-        "`{name}` changed during a run, so that run starts again; the earlier contents are in `{}`",
+        "`{name}` changed during a run; its earlier contents are in `{}`",
         copy.display()
     )
 }

@@ -1,6 +1,6 @@
 //! Prepares a run for what compiled code and other languages do at the absolute paths that the script mentions.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 use std::os::unix::fs::MetadataExt as _;
 use std::path::{Path, PathBuf};
@@ -20,9 +20,16 @@ const CONFIGURATIONS: [&str; 8] = ["cfg", "conf", "env", "ini", "json", "toml", 
 #[derive(Debug, Default)]
 pub(super) struct Survey {
     in_named_code: OnceLock<Mentions>,
-    /// The region for each set of absolute paths in a run's command. Listing a watched folder again would look like a
+    /// The paths for each set of absolute paths in a run's command. Listing a watched folder again would look like a
     /// listing by the other runs.
-    regions: Mutex<BTreeMap<Mentions, Arc<Region>>>,
+    anywhere: Mutex<BTreeMap<Mentions, MentionedPaths>>,
+}
+
+/// The region to watch, and the data files that are named in it.
+#[derive(Clone, Debug)]
+struct MentionedPaths {
+    region: Arc<Region>,
+    files: Vec<PathBuf>,
 }
 
 /// Returns whether a file is code or an executable, which runs do not overwrite.
@@ -49,7 +56,14 @@ impl Script {
         shared: &[PathBuf],
         began: SystemTime,
     ) -> io::Result<Arc<Region>> {
+        let anywhere = self.mentioned_anywhere(run, call);
         let mut files = self.mentioned_files(run, call);
+        let mut elsewhere = anywhere.files;
+        elsewhere.retain(|file| !files.contains(file));
+        self.originals.mark_unrelated(&elsewhere);
+
+        // The files that the script names itself come first, because the number of copies is limited.
+        files.extend(elsewhere);
         if !files.is_empty() {
             let left = observer::left_by_runs(run.outputs());
             files.retain(|file| {
@@ -57,13 +71,17 @@ impl Script {
             });
             self.originals.keep(&files, run.outputs(), began)?;
         }
+        Ok(anywhere.region)
+    }
 
-        let mut regions = self
+    /// Returns what the command, or any of the code and configuration files in the script's folder, mentions.
+    fn mentioned_anywhere(&self, run: &RunFolder, call: &Call) -> MentionedPaths {
+        let mut known = self
             .survey
-            .regions
+            .anywhere
             .lock()
             .unwrap_or_else(PoisonError::into_inner);
-        let region = regions
+        let paths = known
             .entry(in_command(call))
             .or_insert_with_key(|in_command| {
                 let root = &self.listing.root;
@@ -73,14 +91,14 @@ impl Script {
                         mentions.add_file(&root.join(name));
                     }
                 }
+                let mentioned = mentions.resolve(root, &[]);
                 let is_excluded = |path: &Path| self.is_covered(path, run);
-                Arc::new(Region::of_mentions(
-                    &mentions.resolve(root, &[]),
-                    root,
-                    &is_excluded,
-                ))
+                MentionedPaths {
+                    region: Arc::new(Region::of_mentions(&mentioned, root, &is_excluded)),
+                    files: self.data_files(&mentioned.existing, run),
+                }
             });
-        Ok(Arc::clone(region))
+        paths.clone()
     }
 
     /// Notes the mentioned files that are newer than the command, so that later runs may overwrite them.
@@ -105,8 +123,13 @@ impl Script {
             mentions
         }));
 
-        let paths = mentions.resolve(root, &[]).existing.into_iter();
+        self.data_files(&mentions.resolve(root, &[]).existing, run)
+    }
+
+    /// Returns the real paths of those that are data files.
+    fn data_files(&self, paths: &BTreeSet<PathBuf>, run: &RunFolder) -> Vec<PathBuf> {
         paths
+            .iter()
             .filter_map(|path| path.canonicalize().ok())
             .filter(|file| file.is_file() && !is_program(file) && !self.is_covered(file, run))
             .collect()

@@ -7,7 +7,7 @@ use std::collections::BTreeSet;
 use std::fs::{self, File};
 use std::io::{self, Read as _};
 use std::path::{Path, PathBuf};
-use std::sync::{Mutex, OnceLock, PoisonError};
+use std::sync::{Mutex, MutexGuard, OnceLock, PoisonError};
 use std::time::SystemTime;
 
 use kit_tracker::Observed;
@@ -32,6 +32,8 @@ pub(super) struct Originals {
     folder: OnceLock<PathBuf>,
     /// The files that runs have proved to overwrite.
     overwritten: Mutex<BTreeSet<PathBuf>>,
+    /// The files that only other code or a configuration file mentions.
+    unrelated: Mutex<BTreeSet<PathBuf>>,
 }
 
 /// A file that has lost its contents during a run.
@@ -91,6 +93,27 @@ impl Originals {
         Ok(())
     }
 
+    /// Marks files that another program may well change, because the script's own code does not name them. Their
+    /// copies are kept, but restored only if a run passes them on.
+    pub(super) fn mark_unrelated(&self, files: &[PathBuf]) {
+        self.unrelated().extend(files.iter().cloned());
+    }
+
+    fn unrelated(&self) -> MutexGuard<'_, BTreeSet<PathBuf>> {
+        self.unrelated
+            .lock()
+            .unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Returns the files marked by [`Self::mark_unrelated`] whose earlier contents are only in a copy, with that copy.
+    pub(super) fn replaced_unrelated(&self) -> Vec<(PathBuf, PathBuf)> {
+        let unrelated = self.unrelated();
+        let copies = self.copies();
+        copies
+            .filter(|(file, copy)| unrelated.contains(file) && is_lost(file, copy))
+            .collect()
+    }
+
     /// Returns each file that has a copy, with that copy.
     fn copies(&self) -> impl Iterator<Item = (PathBuf, PathBuf)> {
         self.folder.get().into_iter().flat_map(|folder| {
@@ -125,15 +148,19 @@ impl Originals {
         for (file, copy) in self.copies() {
             let now = stamp(&file);
             let is_saved = saved.contains(&file);
-            let is_lost = now != stamp(&copy) && !has_kept_contents(&file, &copy);
+            let is_lost = is_lost(&file, &copy);
             // Another run may already have restored it.
             let is_known = overwritten.contains(&file);
             if !(is_lost || is_saved && is_known) {
                 continue;
             }
 
-            let before = suspects.insert(copy.clone(), now.clone());
             let is_passed_on = observed.of("writable").any(|it| *it == file);
+            if !(is_saved || is_known || is_passed_on) && self.unrelated().contains(&file) {
+                continue;
+            }
+
+            let before = suspects.insert(copy.clone(), now.clone());
             let has_changed_again = before.as_ref().is_some_and(|old| *old != now);
             let is_by_script = is_passed_on && !file.exists()
                 || has_changed_again && (is_passed_on || !observed.has_read(&file));
@@ -157,7 +184,7 @@ impl Drop for Originals {
     fn drop(&mut self) {
         // A leftover only takes space, until `clean` removes it.
         for (file, copy) in self.copies() {
-            if stamp(&file) == stamp(&copy) || has_kept_contents(&file, &copy) {
+            if !is_lost(&file, &copy) {
                 drop(fs::remove_file(copy));
             }
         }
@@ -182,6 +209,11 @@ fn private_file(path: &Path) -> io::Result<File> {
         .truncate(true)
         .mode(0o600)
         .open(path)
+}
+
+/// Returns whether only a file's copy has its earlier contents.
+fn is_lost(file: &Path, copy: &Path) -> bool {
+    stamp(file) != stamp(copy) && !has_kept_contents(file, copy)
 }
 
 /// Returns whether a file still starts with the bytes of its copy, or is still a database.

@@ -116,6 +116,22 @@ fn a_named_file_that_any_program_overwrites_is_restored_unless_runs_have_made_it
 }
 
 #[test]
+fn a_file_that_only_a_configuration_names_keeps_its_earlier_contents_in_a_copy() {
+    let script = "sleep 0.02; echo $$ >$(cut -d= -f2 paths.cfg); echo loss $loss";
+    let folder = super::scripts::shell(script, &[]);
+    write(&folder, "../disk/table", "mine");
+    folder.write(
+        "paths.cfg",
+        &format!("out={}", beside(&folder, "disk/table")),
+    );
+    let output = run_with(&folder, &[]);
+
+    let copy = output.split('`').find(|it| it.contains("/originals/"));
+    let copy = copy.unwrap_or_else(|| panic!("no copy is named: {output}"));
+    assert_eq!(read(&folder, copy), "mine");
+}
+
+#[test]
 #[ignore = "needs Python"]
 fn each_of_very_many_files_is_an_input() {
     let folder = python(

@@ -206,6 +206,26 @@ fn x_may_be_a_cost_or_an_axis() {
 
 #[test]
 #[ignore = "needs Python"]
+fn a_run_that_diverges_spoils_only_the_points_beside_it_on_an_axis() {
+    let over_steps = [
+        ("x = \"step\"", "x = \"axis:steps\""),
+        ("{ smoke = 10, quick = 100 }", "[1, 9, 100, 1000]"),
+        NO_TABLE,
+    ];
+    let folder = paper(&over_steps, "method,x,y\nfast,5,0.2\nslow,100,0.1\n");
+    let divergence = "    if steps == 1000:\n        return 'diverged', 1\n    for step";
+    folder.write(
+        "experiment.py",
+        &EXPERIMENT.replace("    for step", divergence),
+    );
+    assert_eq!(verdict(&folder, &[]), "reproduced: ");
+
+    folder.write("figure-2.csv", "method,x,y\nfast,5,0.2\nslow,400,0.05\n");
+    assert_says(&verdict(&folder, &[]), "not-reproduced");
+}
+
+#[test]
+#[ignore = "needs Python"]
 fn a_point_that_the_run_cannot_decide_is_never_skipped() {
     let folder = paper(&[], POINTS);
     assert_says(

@@ -141,6 +141,35 @@ impl CurveMatch {
             })
     }
 
+    /// Over an axis, narrows a point's group to the stretch around it without a run that `has_diverged`. The grid
+    /// values on both sides of the point always stay, so only their divergence makes it miss.
+    pub(super) fn before_divergence(
+        &self,
+        group: &Group,
+        has_diverged: impl Fn(&Axes) -> bool,
+    ) -> Option<Group> {
+        let FigureX::Axis(axis) = &self.published.x else {
+            return None;
+        };
+        let x = self.point(&group.values)?.x;
+        let position = |point: &Axes| point.get(axis).and_then(Value::as_f64);
+        let grid = || group.points.iter().filter_map(position);
+        let below = grid().filter(|it| *it <= x).reduce(f64::max).unwrap_or(x);
+        let above = grid().filter(|it| *it >= x).reduce(f64::min).unwrap_or(x);
+
+        let diverged = group.points.iter().filter(|point| has_diverged(point));
+        let diverged: Vec<f64> = diverged.filter_map(position).collect();
+        let is_cut_off = |it: f64| {
+            let separates = |end: &f64| (it..below).contains(end) || above < *end && *end <= it;
+            diverged.iter().any(separates)
+        };
+        let mut narrowed = group.clone();
+        narrowed
+            .points
+            .retain(|point| !position(point).is_some_and(is_cut_off));
+        Some(narrowed)
+    }
+
     /// Compares one replicate with the only point of a statistic from [`Statistic::in_group`].
     pub(super) fn compare(&self, runs: &[Labelled<'_>]) -> Result<Interpolated, Measured> {
         let [point] = &self.published.points[..] else {

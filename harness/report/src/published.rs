@@ -2,7 +2,7 @@
 
 use harness_core::Value;
 use harness_core::claims::{Claim, Part, Test, Verdict, verdict_of};
-use harness_core::manifest::{CurveMatch, POSITION, PublishedCurve, Tolerance};
+use harness_core::manifest::{CurveMatch, POSITION, PublishedCurve, PublishedPoint, Tolerance};
 
 use crate::figure::label_in;
 use crate::number::significant;
@@ -153,6 +153,7 @@ impl<'a> Results<'a> {
 
         let differences = self.largest_differences(curve).into_iter();
         let differences = differences.filter(|it| it.test.experiment == experiment);
+        let differences = one_per_tolerance(differences).into_iter();
         sentences.extend(differences.map(|it| it.sentence(self)));
         sentences.join(" ")
     }
@@ -174,6 +175,7 @@ impl<'a> Results<'a> {
                         test,
                         curve_match,
                         part,
+                        tested: curve_match.published.points.iter().collect(),
                         total: curve.data.points.len(),
                     });
                 }
@@ -230,19 +232,38 @@ pub(crate) struct Difference<'a> {
     pub(crate) test: &'a Test,
     curve_match: &'a CurveMatch,
     part: &'a Part,
+    tested: Vec<&'a PublishedPoint>,
     /// The number of points of the whole curve.
     total: usize,
+}
+
+/// Merges the tests that have the same tolerance, because a caption needs only their largest difference.
+fn one_per_tolerance<'a>(differences: impl Iterator<Item = Difference<'a>>) -> Vec<Difference<'a>> {
+    let mut merged: Vec<Difference<'a>> = Vec::new();
+    for next in differences {
+        let tolerance = next.curve_match.tolerance;
+        let mut earlier = merged.iter_mut();
+        let Some(alike) = earlier.find(|it| it.curve_match.tolerance == tolerance) else {
+            merged.push(next);
+            continue;
+        };
+        if tolerance.needed_for(next.part.estimate) > tolerance.needed_for(alike.part.estimate) {
+            alike.part = next.part;
+        }
+        for point in next.tested {
+            if !alike.tested.contains(&point) {
+                alike.tested.push(point);
+            }
+        }
+    }
+    merged
 }
 
 impl Difference<'_> {
     /// Describes the difference, its position and the tolerance in plain text.
     pub(crate) fn sentence(&self, results: &Results<'_>) -> String {
-        let CurveMatch {
-            published,
-            tolerance,
-            ..
-        } = self.curve_match;
-        let start = match published.points.len() {
+        let tolerance = &self.curve_match.tolerance;
+        let start = match self.tested.len() {
             count if count == self.total => "The".to_owned(),
             count => format!("At the {count} of {} points that we test, the", self.total),
         };

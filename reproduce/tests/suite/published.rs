@@ -182,6 +182,21 @@ fn each_kind_of_tolerance_can_fail_on_both_sides() {
 
 #[test]
 #[ignore = "needs Python"]
+fn a_caption_has_one_largest_difference_for_each_tolerance() {
+    let halves = r#"all = [
+  { name = "early", metric = "loss", matches = "figure-2", within = "10 %", x-range = [1, 25] },
+  { name = "late", metric = "loss", matches = "figure-2", within = "10 %", x-range = [25, 101] },
+]
+# "#;
+    let folder = paper(&[("all = ", halves)], POINTS);
+    folder.succeed(&["run"]);
+    let page = page(&folder, "README.md");
+    assert_says(&page, "The largest difference is 4.8 % (fast at x = 50)");
+    assert!(!page.contains("points that we test"), "{page}");
+}
+
+#[test]
+#[ignore = "needs Python"]
 fn x_may_be_a_cost_or_an_axis() {
     let over_bits = [("x = \"step\"", "x = \"bits\""), NO_TABLE];
     let folder = paper(&over_bits, "method,x,y\nfast,40,0.2\nslow,200,0.2\n");

@@ -153,8 +153,9 @@ impl<'a> Results<'a> {
 
         let differences = self.largest_differences(curve).into_iter();
         let differences = differences.filter(|it| it.test.experiment == experiment);
-        let differences = one_per_tolerance(differences).into_iter();
-        sentences.extend(differences.map(|it| it.sentence(self)));
+        let differences = one_per_tolerance(differences);
+        let is_only = differences.len() == 1;
+        sentences.extend(differences.iter().map(|it| it.describe(self, is_only)));
         sentences.join(" ")
     }
 
@@ -260,12 +261,16 @@ fn one_per_tolerance<'a>(differences: impl Iterator<Item = Difference<'a>>) -> V
 }
 
 impl Difference<'_> {
-    /// Describes the difference, its position and the tolerance in plain text.
-    pub(crate) fn sentence(&self, results: &Results<'_>) -> String {
+    /// Describes the difference, its position and the tolerance in plain text. `is_only` says that the curve
+    /// has no other tested points.
+    pub(crate) fn describe(&self, results: &Results<'_>, is_only: bool) -> String {
         let tolerance = &self.curve_match.tolerance;
         let start = match self.tested.len() {
             count if count == self.total => "The".to_owned(),
-            count => format!("At the {count} of {} points that we test, the", self.total),
+            count if is_only => {
+                format!("At the {count} of {} points that we test, the", self.total)
+            }
+            count => format!("At {count} of the {} points, the", self.total),
         };
 
         let group = &self.part.group;

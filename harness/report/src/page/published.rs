@@ -18,7 +18,7 @@ pub(super) fn figures_view(results: &Results<'_>) -> Value {
                 let metric = difference.test.statistic.metric().unwrap_or_default();
                 differences.push(format!(
                     "`{metric}`: {}",
-                    escape_markdown(&difference.sentence(results))
+                    escape_markdown(&difference.describe(results, false))
                 ));
             }
         }

@@ -144,7 +144,7 @@ misread = { source = "Lemma 2", because = "The lemma bounds the mean.", successo
     let seeds = SeedsByPaper::new();
     let list = |answer: &str| {
         let table = format!(
-            "paper,answer,passed,failed\ndescent,\"{answer}\",C3 deleted,C1\nunread,No,C1,\n"
+            "paper,answer,passed,failed\ndescent,\"{answer}\",C3 deleted,C2\nunread,No,C2,\n"
         );
         let earlier = BeforeReading::parse("before.csv".as_ref(), table.as_bytes()).unwrap();
         PaperList::new(&entries, &seeds).compared_with(earlier)

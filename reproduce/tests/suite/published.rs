@@ -236,7 +236,7 @@ fn a_run_that_diverges_spoils_only_the_points_beside_it_on_an_axis() {
     assert_eq!(verdict(&folder, &[]), "reproduced: ");
 
     folder.write("figure-2.csv", "method,x,y\nfast,5,0.2\nslow,400,0.05\n");
-    assert_says(&verdict(&folder, &[]), "not-reproduced");
+    assert_says(&verdict(&folder, &[]), "not reproduced");
 }
 
 #[test]

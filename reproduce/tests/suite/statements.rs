@@ -392,8 +392,9 @@ all = [{ name = "error", metric = "error", at-most = 5 }]
 
     let read = |name: &str| fs::read_to_string(folder.path().join(name)).expect("a page");
     let answer = "Yes, in these tests, with reservations";
-    let row =
-        format!("(`halving`)<br>Errors stay small. | ☑️ **{answer}.**<br>The error was 1. |\n");
+    let row = format!(
+        "(`halving`, *text not read*)<br>Errors stay small. | ☑️ **{answer}.**<br>The error was 1. |\n"
+    );
     assert_contains(&read("README.md"), &["| [**Errors**](reports/paper/", &row]);
     let legend = format!("| ☑️ {answer} | 1 | ");
     let parts = ["| [**Levels**](paper/", &row, &legend, "| ❌ No | 0 | "];
@@ -491,11 +492,11 @@ fn the_readme_neither_loses_a_missing_report_nor_counts_an_unfinished_paper() {
     folder.write("README.md", &markers.concat());
     folder.succeed(&["run", "one", "two", "--size", "full"]);
     let readme = read("README.md");
-    assert_contains(&readme, &["(`one`)", "(`two`)", "only 0 of the 2 papers"]);
+    assert_contains(&readme, &["(`one`, ", "(`two`, ", "only 0 of the 2 papers"]);
 
     folder.succeed(&["run", "fresh"]);
     assert_eq!(read("README.md"), readme);
-    assert_contains(&read("reports/README.md"), &["(`fresh`)"]);
+    assert_contains(&read("reports/README.md"), &["(`fresh`, "]);
 
     fs::remove_dir_all(folder.path().join("reports")).expect("the reports");
     let (_, _, errors) = folder.run(&["run", "one", "--size", "full"]);
@@ -546,8 +547,9 @@ fn the_core_answers_keep_the_conditions_of_their_numbers() {
         let line = page.lines().find(|line| line.contains(marker));
         assert_contains(line.expect(marker), parts);
     };
-    assert_line(".", "`lpi-gd`)<br>", &["Not tested as published"]);
-    assert_line("reports", "`lpi-gd`)<br>", &["Not tested as published"]);
+    let unread = "`lpi-gd`, *text not read*)<br>";
+    assert_line(".", unread, &["Not tested as published"]);
+    assert_line("reports", unread, &["Not tested as published"]);
     assert_line("reports", "`sparsified-sgd`)<br>", &["with reservations."]);
     assert_line(
         "reports/paper/mspd",

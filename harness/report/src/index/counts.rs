@@ -63,6 +63,12 @@ pub(super) fn has_full_text(manifest: &Manifest) -> bool {
     manifest.paper.basis.contains(&Basis::FullText)
 }
 
+/// Returns whether a paper names its sources, and its own text is not among them.
+pub(super) fn is_unread(manifest: &Manifest) -> bool {
+    let paper = &manifest.paper;
+    !(paper.is_benchmark || paper.basis.is_empty() || has_full_text(manifest))
+}
+
 /// Names an answer, with its reservations.
 pub(super) fn answer_name(answer: Holds, is_plain: bool) -> String {
     let reserved = if is_plain { "" } else { ", with reservations" };

@@ -134,6 +134,7 @@ misread = { source = "Lemma 2", because = "The lemma bounds the mean.", successo
         [(); 2].map(|()| parse("descent.toml", &(text.clone() + statement)).unwrap());
     (read.paper.featured, unread.paper.featured) = (Some(1), Some(2));
     read.paper.basis = vec![Basis::FullText];
+    unread.paper.basis = vec![Basis::Abstract];
     unread.paper.slug = "unread".into();
     let entries = [&read, &unread].map(|manifest| IndexEntry {
         manifest,

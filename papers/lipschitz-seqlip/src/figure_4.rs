@@ -24,7 +24,7 @@ const INPUT_DEVIATION: f64 = 4.0;
 const BATCH_SIZE: usize = 128;
 const STEP_SIZE: f64 = 1e-3;
 
-/// What the number of layers counts.
+/// The convention for counting layers.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 enum Counted {

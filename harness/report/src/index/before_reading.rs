@@ -1,4 +1,4 @@
-//! What reading their texts changed for the papers that were first tested without them.
+//! The effect of reading the texts of papers that were first tested without them.
 
 use std::collections::BTreeMap;
 use std::path::Path;

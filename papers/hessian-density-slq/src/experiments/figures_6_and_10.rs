@@ -40,7 +40,7 @@ pub(crate) struct Figures6And10 {
     products: BoundedInt<11, 1000>,
 }
 
-/// What the paper measures at one iterate.
+/// The paper's measurements at one iterate.
 struct Measurement {
     loss: f64,
     /// ζ = λ₁/λ₁₀.

@@ -42,4 +42,4 @@ pub use value::Value;
 
 /// The version of the release, which the program prints and reports cite. The library crates keep a 0.1 version while
 /// their API is compatible, because Cargo would refuse 0.2 to a workspace that asks for 0.1.
-pub const VERSION: &str = "0.15.0";
+pub const VERSION: &str = "0.16.0";

@@ -50,6 +50,7 @@ impl<'a> Paper<'a> {
 struct Card {
     slug: String,
     title: String,
+    is_unread: bool,
     /// The answer with its sign.
     holds: String,
     says: String,
@@ -89,6 +90,7 @@ impl Card {
             measured: markdown::line(&measured),
             says: markdown::line(&card.says),
             headline: card.headline,
+            is_unread: card.is_unread,
             report: card.report,
             image: image.unwrap_or_default(),
             name_terms: name_terms(manifest),

@@ -312,8 +312,10 @@ const tops = (page, selectors) => Promise.all(selectors.map(async part => (await
 /** All papers' pages at their largest size. */
 const papers = async page => page.locator(".topic a").evaluateAll(links => links.map(link => link.getAttribute("href")));
 
-test("the start page opens with the papers, and the rest of the README follows", async () => {
+test("the start page opens with a published figure and the papers, and the rest of the README follows", async () => {
   const page = await open(FRONT);
+  const lead = await page.locator("main picture img").first().boundingBox();
+  assert.ok(lead.y < DESK.height - 200, `the published figure starts at ${lead.y} px`);
   const cards = page.locator(".cards li");
   assert.ok(await cards.count() >= 13);
   for (const card of await cards.all()) {
@@ -322,14 +324,16 @@ test("the start page opens with the papers, and the rest of the README follows",
   const figures = await page.locator(".cards img").evaluateAll(all => all.map(image => image.naturalWidth > 0 || !image.complete));
   assert.deepEqual(figures, Array(5).fill(true), "each core paper has a figure");
   assert.ok(await page.evaluate(() => document.documentElement.scrollHeight) < 10_000);
-  const order = await tops(page, ["pre.commands", "#results", ".filters", ".cards", "#an-example", "#design"]);
+  const order = await tops(page, ["pre.commands", "#a-published-figure-repeated", "#results", ".filters", ".cards", "#an-example", "#design"]);
   assert.deepEqual(order, [...order].sort((a, b) => a - b));
   for (const card of await page.locator(".cards .featured li").all()) {
     const numbers = await card.locator(".measured").boundingBox();
     const summary = await card.locator(".says").boundingBox();
-    assert.ok(summary.y < Math.min(numbers.y, DESK.height), `a core paper's summary starts at ${summary.y} px`);
+    assert.ok(summary.y < numbers.y, "a core paper's summary precedes its numbers");
     assert.equal(await card.locator(".sign").count(), 1);
   }
+  const unread = await page.locator(".cards .featured li", { hasText: "(text not read)" }).evaluateAll(all => all.map(card => card.dataset.paper));
+  assert.deepEqual(unread, ["lpi-gd", "resnet-scaling"]);
   assert.match(await page.locator(".shortcuts").textContent(), /compression, decentralised, networks, optimisers/);
   await page.getByRole("navigation").getByRole("link", { name: "Performance" }).click();
   await page.waitForURL(/reports\/performance/);
@@ -514,7 +518,7 @@ test("formulas are typeset with the font of the site", async () => {
 });
 
 test("a bracket with an exponent is as tall as its partner", async () => {
-  const page = await open(PAPER);
+  const page = await open("reports/paper/sgd-max-margin/index.html");
   await page.evaluate(() => document.fonts.ready);
   const heights = await page.locator("mo[minsize]").evaluateAll(list => list.map(bracket => bracket.getBoundingClientRect().height));
   assert.deepEqual(heights, [heights[0], heights[0]]);

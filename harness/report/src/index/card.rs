@@ -24,6 +24,8 @@ pub struct Card {
     pub report: String,
     /// The figure that shows the answer, relative to that report.
     pub figure: Option<String>,
+    /// Whether its report was written without its full text.
+    pub is_unread: bool,
 }
 
 /// Returns a card for each paper that has a report.
@@ -41,6 +43,7 @@ fn card(entry: &IndexEntry<'_>) -> Option<Card> {
         headline: reproduced_count(results.conclusion()),
         report: format!("reports/{size}/{}", paper.slug),
         figure: lead_figure(entry.manifest),
+        is_unread: super::counts::is_unread(entry.manifest),
     })
 }
 

@@ -7,7 +7,7 @@ use std::path::Path;
 use serde::{Deserialize, Serialize};
 
 use crate::input::Input;
-use crate::peers::Compared;
+use crate::peers::{Compared, PeerTime};
 use crate::revisions::{Histories, PaperHistory, Ratio, Row, geometric_mean};
 use crate::{PerformanceError, table};
 
@@ -63,6 +63,24 @@ struct Slowdown {
     link: String,
 }
 
+impl Slowdown {
+    /// Describes a cell that took longer than its peer.
+    fn behind(row: &PeerTime) -> Self {
+        let comparison = if row.low.is_some_and(|low| low <= 1.0) {
+            "only about as fast as"
+        } else {
+            "slower than"
+        };
+        Self {
+            what: format!(
+                "{}'s cell `{}` is {comparison} {}",
+                row.paper, row.experiment, row.peer
+            ),
+            link: "times.md#against-optimised-python".to_owned(),
+        }
+    }
+}
+
 impl<'a> Summary<'a> {
     /// Summarises the `core` papers and those with a history.
     pub(crate) fn read(
@@ -74,13 +92,7 @@ impl<'a> Summary<'a> {
         let mut slowdowns: Vec<Slowdown> = table::read(&folder.join(SLOWDOWNS_FILE))?;
         let peers: Vec<_> = input.peers.iter().map(Compared::new).collect();
         let behind = peers.iter().filter(|peer| peer.ratio[0] > 1.0);
-        slowdowns.extend(behind.map(|Compared { time: row, .. }| Slowdown {
-            what: format!(
-                "{}'s cell `{}` is slower than {}",
-                row.paper, row.experiment, row.peer
-            ),
-            link: "times.md#against-optimised-python".to_owned(),
-        }));
+        slowdowns.extend(behind.map(|peer| Slowdown::behind(peer.time)));
 
         let others = histories.keys().filter(|paper| !core.contains(paper));
         let mut papers = Vec::new();
@@ -192,9 +204,10 @@ impl<'a> Progress<'a> {
             .since_baseline()
             .map(|(_, baseline, ratio)| (baseline, ratio))
             .unzip();
+        // A baseline without timings of its own is the commit that added a benchmark.
         let oldest = baselines
             .into_iter()
-            .min_by_key(|commit| history.position(commit))?;
+            .min_by_key(|commit| history.position(commit).unwrap_or(usize::MAX))?;
         Some(Self {
             since: history.label(oldest),
             ratio: geometric_mean(&changes)?,

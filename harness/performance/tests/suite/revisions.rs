@@ -175,6 +175,11 @@ vague/a,2026-01-31,0000,1,1,1,1,8,Toy,1.1.0
                 ..peer("JAX", 2.0)
             },
             PeerTime {
+                low: Some(0.9),
+                high: Some(1.6),
+                ..peer("SciPy", 2.5)
+            },
+            PeerTime {
                 cpu: "Other".into(),
                 ..peer("numba", 12.0)
             },
@@ -191,6 +196,7 @@ vague/a,2026-01-31,0000,1,1,1,1,8,Toy,1.1.0
         "| Undecided in 1 of 1 benchmarks |",
         "## Where it is slow\n\n- Slow start ([details](build.md))",
         "`one` is slower than JAX",
+        "`one` is only about as fast as SciPy",
     ] {
         assert!(page.contains(part), "{part}: {page}");
     }
@@ -210,6 +216,7 @@ fn the_front_page_names_only_the_oldest_baseline() {
 toy/old,2026-01-29,ffff,1,6,Toy,0.1,,,,
 toy/new,2026-01-30,bbbb,1,6,Toy,,,,,
 toy/new,2026-01-31,cccc,1,6,Toy,,bbbb,1,1,1
+toy/added,2026-01-31,cccc,1,6,Toy,,dddd,1,1,1
 toy/old,2026-01-31,cccc,1,6,Toy,,ffff,1,1,1
 ";
     let page = &report(table, &[]).files[0].1;

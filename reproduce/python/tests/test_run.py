@@ -34,7 +34,10 @@ def test_papers_experiments_and_claims_are_listed() -> None:
     assert mspd["claims"] == reproduce.claims("mspd").height > 0
 
 
-def test_a_run_has_axes_as_columns_and_is_cached() -> None:
+def test_a_run_has_axes_as_columns_and_is_cached(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    # Another test may already have put these cells into the shared cache.
+    monkeypatch.setenv("XDG_CACHE_HOME", str(tmp_path / "cache"))
+
     def run() -> reproduce.Run:
         return reproduce.run(RATES, size="smoke", set={"step-factor": np.array([0.25, 0.75])}, replicates=2, jobs=1)
 

@@ -16,7 +16,7 @@ def descent(cell: worker.Cell, method: str, step_size: float, steps: int) -> Non
                 average += (x - average) / step
         if step in cell.checkpoints:
             answer = average if method == "averaged" else x
-            cell.at(step, loss=answer @ answer / 2)
+            cell.at(step, loss=np.sum(answer**2) / 2)  # the last bits of `@` would depend on the processor
 
 
 if __name__ == "__main__":

@@ -61,6 +61,8 @@ def enter_copy(revision, tmp_path, monkeypatch):
     monkeypatch.chdir(folder / "work")
     monkeypatch.setenv("XDG_CACHE_HOME", str(folder / "cache"))
     monkeypatch.setenv("BROWSER", "true")
+    # The stored starters use BLAS and declare no tolerance, so they need the kernels that computed their reports.
+    monkeypatch.setenv("OPENBLAS_CORETYPE", "Haswell")
     return folder
 
 

@@ -87,6 +87,14 @@ def test_from_the_starter_to_a_held_out_problem(monkeypatch: pytest.MonkeyPatch)
     succeed("check")
 
 
+def test_the_starter_verifies_with_the_blas_kernels_of_another_processor(monkeypatch: pytest.MonkeyPatch) -> None:
+    succeed("new my-paper --python")
+    monkeypatch.chdir("my-paper")
+    succeed("--jobs 1")
+    monkeypatch.setenv("OPENBLAS_CORETYPE", "Nehalem")
+    assert "compared: 0 differences" in succeed("verify --jobs 1")
+
+
 def test_the_starter_matches_the_manuals_points(monkeypatch: pytest.MonkeyPatch) -> None:
     succeed("new my-paper --python")
     monkeypatch.chdir("my-paper")

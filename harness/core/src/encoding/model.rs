@@ -192,7 +192,11 @@ impl Encode for PublishedPoints {
 
 impl Encode for PublishedPoint {
     fn encode(&self, out: &mut String) {
-        (&self.series, self.x, self.y).encode(out);
+        if self.error == 0.0 {
+            (&self.series, self.x, self.y).encode(out);
+        } else {
+            (&self.series, self.x, self.y, self.error).encode(out);
+        }
     }
 }
 

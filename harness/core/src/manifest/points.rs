@@ -155,7 +155,12 @@ impl Columns<'_> {
             })
         };
         let (x, y) = (read("x", self.x)?, read("y", self.y)?);
-        Ok(Some(PublishedPoint { series, x, y }))
+        Ok(Some(PublishedPoint {
+            series,
+            x,
+            y,
+            error: 0.0,
+        }))
     }
 }
 

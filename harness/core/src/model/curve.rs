@@ -54,6 +54,8 @@ pub struct PublishedPoint {
     pub x: f64,
     /// Its value.
     pub y: f64,
+    /// Half the length of its error bar, in the units of y; 0 if it has none.
+    pub error: f64,
 }
 
 impl PublishedPoint {

@@ -1,4 +1,4 @@
-"""The named runs, templates, examples and `--json` output of releases 0.13.0 to 0.15.0."""
+"""The named runs, templates, examples and `--json` output of releases 0.13.0 to 0.16.0."""
 
 import json
 import shlex
@@ -13,7 +13,12 @@ pytestmark = pytest.mark.usefixtures("fast_start")
 # Today's manifests lack the experiment of the first of these runs of 0.13.0, a method of the second, and an axis of the third.
 ORPHANS = ["all-tuned", "journal", "mine"]
 # The named runs of each release, apart from those that all have.
-RUNS = {"7228191b7": ORPHANS, "177e0c11d": ["tuned", "mine"], "9b7445170": ["tuned", "mine", "timed"]}
+RUNS = {
+    "7228191b7": ORPHANS,
+    "177e0c11d": ["tuned", "mine"],
+    "9b7445170": ["tuned", "mine", "timed"],
+    "9bbaa1e09": ["tuned", "mine", "timed"],
+}
 PROJECTS = {"halving": "halving", "imported": "imported", "script": "script", "study": "examples/study"}
 
 
@@ -49,7 +54,7 @@ def test_a_named_run_exports_the_same_numbers(name):
         assert old and old == [{column: row[column] for column in old[0]} for row in new]
 
 
-@pytest.mark.parametrize("revision", ["9b7445170"])
+@pytest.mark.parametrize("revision", ["9b7445170", "9bbaa1e09"])
 def test_a_timed_run_keeps_its_times():
     succeed("export timed now --format csv")
     folders = ["exported-timed", "now"]
@@ -87,10 +92,17 @@ def test_the_template_of_an_entry_keeps_its_scores(stored, entry):
     assert [after[name] for name in unchanged] == pytest.approx([before[name] for name in unchanged])
 
 
+@pytest.mark.parametrize("revision", ["9bbaa1e09"])
+def test_the_template_for_solvers_is_accepted():
+    assert "to run" in succeed("--root lasso run --plan")
+
+
 def test_the_template_for_networks_is_accepted():
     assert "to run" in succeed(f"race layers.py {smoke()} --plan")
 
 
+# Release 0.16.0 has the same two files as its predecessor.
+@pytest.mark.parametrize("revision", ["7228191b7", "177e0c11d", "9b7445170"])
 def test_the_example_entry_runs_on_the_example_problem():
     line = f"race examples/races/lion.py --problem examples/races/regression.py {smoke()} --json"
     assert "lion" in [row["method"] for row in json.loads(succeed(line))["leaderboard"]]

@@ -10,11 +10,12 @@ from released import RELEASED, check, commit, edited, enter_copy, succeed
 # Variants, which are in `scratch`, and exports are left out: `verify` reads only a project's own reports.
 # One report of 0.12.0 is stored without its `claims.json`, and is left out too. So is the Python example,
 # which multiplies matrices with NumPy, and which versions 0.13.0 and 0.14.0 do not verify either.
+# `test_released_curves.py` runs a paper with published curves, whose figures a new run judges by today's rule.
 REPORTS = sorted(
     str(claims.parent.relative_to(RELEASED))
     for size in ["quick", "paper"]
     for claims in RELEASED.glob(f"*/work/**/reports/{size}/*/claims.json")
-    if claims.parent.name != "fista"
+    if claims.parent.name not in ["fista", "curves", "published-figure"]
 )
 OTHER_RECORDS = "a run of a script now records more about its output, and its digest covers that"
 UNVERIFIABLE = {

@@ -1,6 +1,7 @@
 //! `seconds`, the cost that no cell records and only a timed run measures.
 
 use super::{ExperimentSpec, Figure, FigureX, Manifest, Statistic, TableSpec, Target, Test};
+use crate::size::Size;
 
 /// The name under which targets, figures, tables and claims read the running time.
 pub const SECONDS: &str = "seconds";
@@ -80,7 +81,22 @@ impl ExperimentSpec {
         self.metrics.curves.sort();
     }
 
-    /// Declares the times that are not counted, and a table of them with the rows of the last table of running times.
+    /// Returns the table of running times that a timed run has added after the declared ones.
+    pub fn table_of_times(&self) -> Option<&TableSpec> {
+        let mut tables = self.tables.iter();
+        let table = tables.rfind(|table| table.metrics.iter().any(|it| it == SECONDS));
+        table.filter(|_| self.seconds == Seconds::Timed)
+    }
+
+    /// Adds a table of a timed run. If a declared one has its id, it takes an underscore, which no declared id has.
+    pub fn add_table(&mut self, mut table: TableSpec) {
+        if self.tables.iter().any(|other| other.id == table.id) {
+            table.id = table.id.replace('-', "_");
+        }
+        self.tables.push(table);
+    }
+
+    /// Declares the times that are not counted, and a table of them with the rows of [`Self::table_of_times`].
     pub(crate) fn declare_uncounted_time(&mut self, has_warm_up: bool) {
         let unmarked = (UNMARKED, "time outside the marks, such as evaluation");
         let warm_up = (WARM_UP, "the declared warm-up of the first call");
@@ -93,16 +109,13 @@ impl ExperimentSpec {
         self.metrics.scalars.extend_from_slice(&metrics);
         self.metrics.scalars.sort();
 
-        let mut tables = self.tables.iter();
-        let model = tables.rfind(|table| table.metrics.iter().any(|it| it == SECONDS));
         let table = TableSpec {
             id: "uncounted-time".to_owned(),
             title: "Time that is not counted".to_owned(),
             metrics,
-            ..model.cloned().unwrap_or_default()
+            ..self.table_of_times().cloned().unwrap_or_default()
         };
-        self.tables.retain(|other| other.id != table.id);
-        self.tables.push(table);
+        self.add_table(table);
     }
 
     /// Explains why tuning cannot choose by a metric; `None` unless it is a running time.
@@ -150,6 +163,12 @@ impl Manifest {
     pub fn tests_time(&self, test: &Test) -> bool {
         let spec = self.experiment(&test.experiment);
         spec.is_some_and(|spec| spec.tests_time(test))
+    }
+
+    /// Returns whether a test's interval is over the rounds of a timed run, because it has only one replicate.
+    pub fn is_over_rounds(&self, test: &Test, size: Size) -> bool {
+        let spec = self.experiment(&test.experiment);
+        spec.is_some_and(|spec| spec.tests_time(test) && *spec.replicates.at(size) == 1)
     }
 }
 

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use super::KEY;
 use crate::axes::Axes;
 use crate::claims::group::count_parts;
-use crate::claims::{irrefutable_tests, validate_replicates};
+use crate::claims::replicate_problems;
 use crate::diagnostics::{Diagnostics, Problem};
 use crate::grid;
 use crate::manifest::overrides::override_axis;
@@ -270,14 +270,9 @@ impl Builder<'_> {
             let judged = manifest.with_tests(names);
 
             for claim in &judged.claims {
-                let too_few = claim.tests.iter().find_map(|test| {
-                    let spec = judged.experiment(&test.experiment)?;
-                    validate_replicates(test, *spec.replicates.at(SIZE)).err()
-                });
                 let parts = count_parts(&judged, claim, SIZE);
-                let irrefutable = irrefutable_tests(&judged, claim, SIZE, parts).into_iter();
-                let mut messages = too_few.into_iter().chain(irrefutable.map(|(text, _)| text));
-                if let Some(message) = messages.next() {
+                let problems = replicate_problems(&judged, claim, SIZE, Some(parts));
+                if let Some((message, _)) = problems.first() {
                     let location = self.node.child("replicates");
                     let problem =
                         Problem::new(location.span, format!("claim `{}`: {message}", claim.id));

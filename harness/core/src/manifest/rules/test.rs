@@ -5,14 +5,11 @@ use super::metric::{self, Use};
 use super::recorded;
 use super::selection::{self, AmbiguousCells};
 use crate::axes::Axes;
-use crate::claims::validate_replicates;
-use crate::diagnostics::Problem;
 use crate::grid;
 use crate::manifest::reader::Node;
 use crate::manifest::test::TestDraft;
 use crate::manifest::variation::group_points;
 use crate::model::{At, Combine, Reading, Statistic, Test};
-use crate::size::Size;
 
 /// Checks one test.
 pub(super) fn check(draft: &TestDraft<'_>, subject: Subject<'_>) {
@@ -34,7 +31,6 @@ pub(super) fn check(draft: &TestDraft<'_>, subject: Subject<'_>) {
         );
     });
     let selected = selection::selection(subject, &test.select, &draft.wheres(), node);
-    check_replicates(draft, subject);
     if !draft.valid {
         return;
     }
@@ -289,41 +285,5 @@ fn check_side_values(test: &Test, subject: Subject<'_>, side: &Axes, location: N
         } else {
             selection::value(subject, name, value, entry);
         }
-    }
-}
-
-/// Checks that there are enough replicates for the confidence interval, at every size but `smoke`.
-fn check_replicates(draft: &TestDraft<'_>, subject: Subject<'_>) {
-    if !subject.draft.replicates_valid {
-        return;
-    }
-
-    let mut errors: Vec<(String, Vec<Size>)> = Vec::new();
-    for size in Size::ALL.into_iter().filter(|size| *size != Size::Smoke) {
-        let count = *subject.draft.spec.replicates.at(size);
-        let is_timed = subject.draft.spec.tests_time(&draft.test);
-        // The interval of a single replicate's time is over the rounds.
-        if is_timed && count == 1 {
-            continue;
-        }
-        if let Err(mut message) = validate_replicates(&draft.test, count) {
-            if is_timed {
-                message.push_str(
-                    ". A test of seconds also works with 1, whose rounds then give the interval",
-                );
-            }
-            match errors.last_mut() {
-                Some((last, sizes)) if *last == message => sizes.push(size),
-                _ => errors.push((message, vec![size])),
-            }
-        }
-    }
-
-    let location = draft.locate("estimand");
-    for (message, sizes) in errors {
-        let problem =
-            Problem::new(location.span, message).label(format!("at {}", size_list(&sizes)));
-        let given = subject.draft.locate("replicates");
-        location.push(problem.related("replicates of the experiment", given.key_span));
     }
 }

@@ -1,5 +1,7 @@
 //! Progress display: one bar per paper on a terminal, plain lines otherwise.
 
+mod replays;
+
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::IsTerminal as _;
 use std::path::Path;
@@ -13,6 +15,7 @@ use harness_project::{Batch, Monitor, Observer, Purpose};
 use harness_scheduler::{Estimate, Finished, Progress};
 use indicatif::{MultiProgress, ProgressBar, ProgressStyle};
 
+use self::replays::ReplayProgress;
 use crate::interrupt::{self, StopGuard};
 use crate::output;
 use crate::status_file::{StatusFile, now};
@@ -121,7 +124,8 @@ impl Observer for TerminalObserver {
 
         if purpose != Purpose::Stability {
             for (slug, (cells, expected)) in pending_by_paper(batch) {
-                display.start(slug, cells, expected, jobs);
+                let replays = ReplayProgress::of(batch, slug);
+                display.start(slug, cells, expected, jobs, replays);
             }
         }
         Box::new(display)
@@ -133,7 +137,7 @@ fn pending_by_paper<'a>(batch: &'a Batch<'_, '_>) -> BTreeMap<&'a str, (usize, O
     let mut papers = BTreeMap::new();
     for job in batch.plan.jobs() {
         let runs = match batch.purpose {
-            Purpose::Timing { rounds } => rounds.saturating_add(1),
+            Purpose::Timing { calls } => calls,
             _ if job.is_hit() => continue,
             _ => 1,
         };
@@ -175,6 +179,8 @@ struct PaperProgress {
     expected_so_far: Duration,
     /// The actual CPU time of the finished cells.
     cpu_time: Duration,
+    /// The measured replays of a timed run, which replace the expected times.
+    replays: Option<ReplayProgress>,
     threads: u32,
     started: Instant,
 }
@@ -189,6 +195,10 @@ const STATUS_INTERVAL: Duration = Duration::from_secs(1);
 fn remaining(papers: &BTreeMap<String, PaperProgress>) -> Option<Duration> {
     let papers = || papers.values();
     let threads = papers().map(|paper| paper.threads).max()?;
+    let replays = papers().filter_map(|paper| paper.replays.as_ref());
+    if replays.clone().next().is_some() {
+        return replays::remaining(replays);
+    }
     if let Some(expected) = papers()
         .map(|paper| paper.expected)
         .sum::<Option<Duration>>()
@@ -245,7 +255,14 @@ impl ProgressDisplay {
     }
 
     /// Adds a paper with its number of cells to run and their expected CPU time.
-    fn start(&self, slug: &str, cells: usize, expected: Option<Duration>, threads: usize) {
+    fn start(
+        &self,
+        slug: &str,
+        cells: usize,
+        expected: Option<Duration>,
+        threads: usize,
+        replays: Option<ReplayProgress>,
+    ) {
         let visible = |unit| {
             let bar = ProgressBar::new(cells as u64).with_style(style(unit));
             self.bars.add(bar)
@@ -264,6 +281,7 @@ impl ProgressDisplay {
             expected,
             expected_so_far: Duration::ZERO,
             cpu_time: Duration::ZERO,
+            replays,
             threads: u32::try_from(threads.max(1)).unwrap_or(u32::MAX),
             started: now(),
         };
@@ -286,6 +304,9 @@ impl ProgressDisplay {
         };
         if let Some(paper) = papers.get_mut(slug) {
             paper.done += 1;
+            if let Some(replays) = &mut paper.replays {
+                replays.add(finished.cell, finished.duration);
+            }
             let estimate = finished.estimate.unwrap_or_default();
             if matches!(finished.outcome, Outcome::Skipped { .. }) {
                 paper.skipped += 1;

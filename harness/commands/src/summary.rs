@@ -273,7 +273,7 @@ fn full_size_verdict(paper: &PaperRun, results: &Results<'_>) -> Option<String> 
     (full.answer == results.headline()).then_some(answer)
 }
 
-/// Formats the answer with its statements, or else with the main claims that failed or are open and their counts.
+/// Formats a paper's tables and verdicts. A ranking comes last, because it is what a timed run asks for.
 fn one_paper(
     project: &Project,
     request: &RunRequest,
@@ -282,11 +282,31 @@ fn one_paper(
     verbose: bool,
     shown: &mut Shown,
 ) -> Vec<String> {
-    let mut lines = crate::sweep::lines(paper, verbose);
-    if lines.is_empty() {
-        lines.push(output::wrapped(&citation(&paper.manifest)) + "\n");
+    let mut tables = crate::sweep::lines(paper, verbose);
+    if tables.is_empty() {
+        tables.push(output::wrapped(&citation(&paper.manifest)) + "\n");
     }
-    lines.extend(paper.answer.iter().map(|text| output::wrapped(text) + "\n"));
+    let mut verdicts = verdict_lines(project, request, paper, parts, verbose, shown);
+    if !crate::sweep::has_ranking(paper) {
+        return [tables, verdicts].concat();
+    }
+    if !verdicts.is_empty() {
+        verdicts.push(String::new());
+    }
+    [verdicts, tables].concat()
+}
+
+/// Formats the answer with its statements, or else with the main claims that failed or are open and their counts.
+fn verdict_lines(
+    project: &Project,
+    request: &RunRequest,
+    paper: &PaperRun,
+    parts: &SummaryParts,
+    verbose: bool,
+    shown: &mut Shown,
+) -> Vec<String> {
+    let answers = paper.answer.iter();
+    let mut lines: Vec<String> = answers.map(|text| output::wrapped(text) + "\n").collect();
 
     let results = paper.results();
     lines.extend_from_slice(&parts.results);

@@ -19,6 +19,9 @@ pub(crate) fn lines(paper: &PaperRun, verbose: bool) -> Vec<String> {
             continue;
         };
 
+        let ranked = table.ranked();
+        let table = ranked.as_ref().unwrap_or(table);
+
         let question = output::one_line(&spec.question);
         let title = format!("{}/{}: {question}", paper.paper.slug, spec.name);
         lines.push(output::wrapped(title.trim_end_matches([':', ' '])));
@@ -56,6 +59,11 @@ pub(crate) fn lines(paper: &PaperRun, verbose: bool) -> Vec<String> {
     }
     lines.extend(others);
     lines
+}
+
+/// Returns whether the run was timed, and ranks the solvers of some experiment.
+pub(crate) fn has_ranking(paper: &PaperRun) -> bool {
+    paper.tables.iter().any(|table| table.ranked().is_some())
 }
 
 /// Returns the tables to print, and a line that names the others.

@@ -197,13 +197,15 @@ fn describe(paper: &PaperRun, claim: &Claim, finding: &Finding, has_reasons: boo
         sentences.push(format!("Passes if {}.", criterion(part)));
     }
     sentences.extend(wider_interval(finding, part));
+    let is_over_rounds = test.is_some_and(|it| paper.manifest.is_over_rounds(it, paper.size));
     if paper.manifest.worker.is_none() && bound.is_none() {
-        sentences.extend(missing_number(part));
+        sentences.extend(missing_number(part, is_over_rounds));
     } else if let Some(needed) = part.needed {
-        sentences.push(format!("About {needed} seeds would decide it."));
+        let unit = if is_over_rounds { "rounds" } else { "seeds" };
+        sentences.push(format!("About {needed} {unit} would decide it."));
     } else if part.estimate.is_infinite() && !paper.manifest.has_external_runs() && bound.is_none()
     {
-        sentences.extend(missing_number(part));
+        sentences.extend(missing_number(part, is_over_rounds));
     }
     if part.state != overall.state {
         sentences.push("The verdict comes from another dataset.".to_owned());

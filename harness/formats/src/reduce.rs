@@ -154,6 +154,9 @@ impl<'a> ExperimentRuns<'a> {
                     FigureX::Metric(x) if figure.is_over_scalar(self.experiment) => {
                         self.over_scalar(points, x, metric, *kind)
                     }
+                    FigureX::Metric(x) if self.experiment.is_time(x) => {
+                        forwards(self.over_steps(points, Some(x), metric, *kind))
+                    }
                     FigureX::Metric(x) => self.over_steps(points, Some(x), metric, *kind),
                 };
                 rows.extend(line.into_iter().map(|(x, y)| FigureRow {
@@ -275,6 +278,20 @@ impl<'a> ExperimentRuns<'a> {
             rows,
         }
     }
+}
+
+/// Removes the points at which a curve would run backwards in time, as when a restart with more steps happens to be
+/// faster. The later step is kept, unless fewer runs have reached it.
+fn forwards(line: Vec<(Summary, Summary)>) -> Vec<(Summary, Summary)> {
+    let mut kept: Vec<(Summary, Summary)> = Vec::new();
+    for (x, y) in line {
+        let on_time = kept.partition_point(|(earlier, _)| earlier.median <= x.median);
+        if kept[on_time..].iter().all(|(earlier, _)| earlier.n <= x.n) {
+            kept.truncate(on_time);
+            kept.push((x, y));
+        }
+    }
+    kept
 }
 
 fn values_by_step(runs: &[&Run], metric: &str) -> BTreeMap<u64, Vec<f64>> {

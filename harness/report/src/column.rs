@@ -42,29 +42,41 @@ pub(crate) fn estimates(
     texts.collect()
 }
 
-/// Like [`estimates`] for seconds, which are shown in milliseconds if all medians are below one second.
-pub(crate) fn times(column: &[Option<&Summary>], medium: Medium<'_>, is_cost: bool) -> Vec<String> {
+/// Formats seconds with three digits each, and in milliseconds if all medians are below one second.
+pub(crate) fn times(column: &[Option<&Summary>], is_cost: bool) -> Vec<String> {
     let mut medians = column.iter().flatten().map(|y| y.median);
-    if medians.any(|median| median.is_finite() && median >= 1.0) {
-        return estimates(column, medium, is_cost);
-    }
-    let scaled = column.iter().map(|y| {
-        y.map(|y| Summary {
-            median: 1e3 * y.median,
-            low: 1e3 * y.low,
-            high: 1e3 * y.high,
+    let (factor, unit) = if medians.any(|median| median.is_finite() && median >= 1.0) {
+        (1.0, "\u{a0}s")
+    } else {
+        (1e3, "\u{a0}ms")
+    };
+    let texts = column.iter().map(|y| {
+        let Some(y) = y.filter(|y| y.n > 0) else {
+            return "–".to_owned();
+        };
+        let [median, low, high] = numbers(y).map(|value| factor * value);
+        let mut texts = three_digits(&Summary {
+            median,
+            low,
+            high,
             ..*y
-        })
+        });
+        for (text, value) in texts.iter_mut().zip(numbers(y)) {
+            if is_cost && !value.is_finite() {
+                "not reached".clone_into(text);
+            }
+        }
+        let has_number = numbers(y).iter().any(|value| value.is_finite());
+        join_interval(texts) + if has_number { unit } else { "" }
     });
-    let scaled: Vec<_> = scaled.collect();
-    let scaled: Vec<_> = scaled.iter().map(Option::as_ref).collect();
-    let texts = estimates(&scaled, medium, is_cost).into_iter().zip(column);
-    texts
-        .map(|(text, y)| match y {
-            Some(y) if y.n > 0 && numbers(y).iter().any(|it| it.is_finite()) => text + "\u{a0}ms",
-            _ => text,
-        })
-        .collect()
+    texts.collect()
+}
+
+/// Rounds a median to three significant digits, and the ends of its interval to the same decimal place.
+pub(crate) fn three_digits(y: &Summary) -> [String; 3] {
+    let size = numbers(y).into_iter().find(|value| value.is_normal());
+    let place = size.map_or(0, |size| magnitude(size) - 2);
+    numbers(y).map(|value| with_power([value], place, None, true, |[text]| text))
 }
 
 const fn numbers(y: &Summary) -> [f64; 3] {
@@ -126,13 +138,19 @@ mod tests {
     }
 
     #[test]
-    fn times_below_a_second_are_in_milliseconds() {
+    fn times_have_three_digits_and_are_in_milliseconds_below_a_second() {
         let texts = |medians: [f64; 2]| {
             let rows = medians.map(Summary::of_one);
-            times(&rows.each_ref().map(Some), Medium::Screen, true)
+            times(&rows.each_ref().map(Some), true)
         };
-        assert_eq!(texts([0.004, f64::INFINITY]), ["4\u{a0}ms", "not reached"]);
-        assert_eq!(texts([0.5, 2.0]), ["0.5", "2.0"]);
+        assert_eq!(
+            texts([0.004, f64::INFINITY]),
+            ["4.00\u{a0}ms", "not reached"]
+        );
+        assert_eq!(
+            texts([0.001_234_5, 234.56]),
+            ["0.00123\u{a0}s", "235\u{a0}s"]
+        );
     }
 
     #[test]

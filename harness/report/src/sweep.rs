@@ -3,6 +3,7 @@
 //! It is stored as `tables/EXPERIMENT.sweep.csv`, so the terminal, the page and `compare` show the same estimates.
 
 mod frame;
+mod ranking;
 mod table;
 mod tuned;
 
@@ -13,7 +14,7 @@ use harness_core::manifest::{ExperimentSpec, FigureX, Manifest};
 use harness_core::run::{Run, RunTable};
 use harness_core::size::Size;
 use harness_core::statistics::{median_interval, median_is_bounded};
-use harness_core::timing::Rounds;
+use harness_core::timing::{Ranking, Rounds};
 use harness_core::tuning::{Tuner, is_pilot};
 use harness_core::{final_value, grid};
 use harness_formats::summaries::{Band, Summary, TableRow, TableRows};
@@ -103,6 +104,13 @@ impl Sweep {
             }));
         }
 
+        if let Some(ranking) = Ranking::of(spec, &Vec::from_iter(&points)) {
+            let timed = rounds.as_ref().unwrap_or(&by_point);
+            let settings = points.iter();
+            let settings = settings.filter_map(|point| Some((point, timed.get(point)?.as_slice())));
+            rows.extend(ranking::rows(ranking.places(spec, settings)));
+        }
+
         let stem = format!("{}{SUFFIX}", spec.name);
         report.tables.insert(stem, TableRows { axes, rows });
     }
@@ -130,6 +138,8 @@ impl Sweep {
         let mut table = SweepTable::new(&self.experiment, &[("", report)], metrics, tuned)?;
         table.mark_defaults(&self.own);
         table.use_names(manifest);
+        let spec = manifest.experiment(&self.experiment);
+        table.ranking = spec.and_then(|it| Ranking::of(it, &table.points().collect::<Vec<_>>()));
         Some(table)
     }
 }

@@ -56,12 +56,12 @@ impl DeclaredTable {
                 row.map(|row| &row.y)
             });
             let column: Vec<_> = column.collect();
-            let format = if experiment.is_time(metric) {
-                times
+            let is_cost = experiment.is_target(metric);
+            let texts = if experiment.is_time(metric) {
+                times(&column, is_cost)
             } else {
-                estimates
+                estimates(&column, medium, is_cost)
             };
-            let texts = format(&column, medium, experiment.is_target(metric));
             for (row, text) in rows.iter_mut().zip(texts) {
                 row.push(text);
             }

@@ -259,7 +259,8 @@ impl Engine {
         Ok(execution?)
     }
 
-    /// Runs a plan's cells again, one at a time and without the cache, and measures the work that they mark.
+    /// Runs a plan's cells again, one at a time and without the cache, and adds the times of their marks to `replays`.
+    /// Workers stay alive for further rounds, until [`Self::end_replays`].
     ///
     /// # Errors
     /// Fails if a cell gives another result or misuses its marks, or if the stop flag is set.
@@ -267,12 +268,16 @@ impl Engine {
         &self,
         plan: &Plan<'_>,
         options: ReplayOptions<'_>,
-    ) -> Result<Replays, ReplayError> {
-        let replays = replay(plan, &self.datasets, options);
+        replays: &mut Replays,
+    ) -> Result<(), ReplayError> {
+        replay(plan, &self.datasets, options, replays).inspect_err(|_| self.end_replays())
+    }
+
+    /// Stops the workers that have replayed cells.
+    pub fn end_replays(&self) {
         for program in &self.programs {
             program.end_idle_processes();
         }
-        replays
     }
 
     /// Runs the uncached cells into a temporary store and merges it at the end.

@@ -3,6 +3,7 @@
 //! No test here depends on the machine's speed. The worker's clocks are replaced by counters that its steps advance.
 
 mod libraries;
+mod ranking;
 
 use std::fs;
 use std::path::PathBuf;
@@ -138,12 +139,21 @@ fn noisy_times_get_more_rounds_unless_their_number_is_given() {
     let noise =
         "    global replays\n    replays += 1\n    cost *= 1 + (replays % 3 == 0)\n    needed +=";
     let experiment = EXPERIMENT.replace("    needed +=", noise);
+    let counter = tempfile::tempdir().expect("a folder");
+    let count = format!(
+        "replays += 1\n    if cell._stopwatch: print(replays, end='', file=open('{}/replays', 'w'))",
+        counter.path().display()
+    );
+    let experiment = experiment.replace("replays += 1", &count);
     folder.write(
         "experiment.py",
         &experiment.replace("now = 0", "now = replays = 0"),
     );
     for (option, rounds) in [("--time", 45), ("--time=15", 15)] {
         let run = json(&folder.succeed(&["run", option, "--json"]));
+        // One worker has served both cells in every call.
+        let count = fs::read_to_string(counter.path().join("replays")).expect("a count");
+        assert_eq!(count, (2 * (rounds + 1)).to_string());
         let claims = folder.path().join(report(&run)).join("claims.json");
         let claims = json(&fs::read_to_string(claims).expect("claims"));
         assert_eq!(claims["claims"][0]["parts"][0]["n"], rounds);
@@ -156,6 +166,10 @@ fn too_few_rounds_leave_a_claim_inconclusive_with_a_remedy() {
     let text = solvers().succeed(&["run", "--time=2"]);
     assert!(text.contains("inconclusive"), "{text}");
     assert!(text.contains("--time=45"), "{text}");
+    assert!(
+        !text.contains("seeds") && !text.contains("--replicates"),
+        "{text}"
+    );
     for option in ["--time=0", "--time=4294967295"] {
         let errors = refusal(&solvers(), 2, &["run", option]);
         assert!(errors.contains("expected 1 to 1000 rounds"), "{errors}");
@@ -218,12 +232,12 @@ fn an_export_has_the_stored_times_even_without_the_tables() {
     for text in [
         "the CPU time of one thread",
         "Running times: Two",
-        "200.0~ms",
+        "200~ms",
         "target 0.01",
     ] {
         assert!(latex.contains(text), "{text}: {latex}");
     }
-    assert_eq!(latex.matches("200.0~ms").count(), 1, "{latex}");
+    assert_eq!(latex.matches("200~ms").count(), 1, "{latex}");
 
     // Only the times differ from those of an ordinary run.
     folder.succeed(&["run", "--name", "untimed"]);

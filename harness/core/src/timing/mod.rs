@@ -5,20 +5,22 @@
 //! with one replicate has no other source of variation, so its rounds serve as the replicates of its times.
 
 pub(crate) mod doubt;
+mod ranking;
 mod selection;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 pub use harness_cell::timing::{Section, Stopwatch};
 use serde::{Deserialize, Serialize};
 
 use self::doubt::{Amount, Doubt, FirstCall};
+pub use self::ranking::{Place, Ranking};
 pub use self::selection::timed_cells;
 use crate::axes::Axes;
 use crate::model::{ExperimentSpec, Manifest, SECONDS, Seconds, UNMARKED, WARM_UP};
 use crate::run::{Curve, Run, RunTable};
 use crate::size::Size;
-use crate::statistics::{mean, median, standard_deviation};
+use crate::statistics::{median, standard_deviation};
 
 /// The start of the name of a curve that holds the times of one round.
 const ROUND: &str = "seconds:round-";
@@ -129,12 +131,23 @@ impl Timings {
         })
     }
 
-    /// Returns the largest standard error of a cell's total time, as a fraction of that time.
+    /// Returns the largest standard error of a cell's total time, as a fraction of that time. The part that all cells of
+    /// a round share is left out, because it cancels in their ratios.
     pub fn relative_error(&self) -> f64 {
-        let errors = self.cells.values().map(|times| {
+        let logarithms = self.cells.values().map(|times| {
             let totals = times.nanoseconds.iter().filter_map(|round| round.last());
-            let totals: Vec<f64> = totals.map(|total| *total as f64).collect();
-            standard_deviation(&totals) / mean(&totals) / (totals.len() as f64).sqrt()
+            totals.map(|total| libm::log(*total as f64)).collect()
+        });
+        let cells: Vec<Vec<f64>> = logarithms.collect();
+        let count = cells.len() as f64;
+        let sum = |round: usize| cells.iter().filter_map(|it| it.get(round)).sum::<f64>();
+        let sums: Vec<f64> = (0..self.rounds as usize).map(sum).collect();
+
+        let errors = cells.iter().map(|cell| {
+            let others = |own: f64, sum: f64| (sum - own) / (count - 1.0).max(1.0);
+            let rounds = cell.iter().zip(&sums);
+            let relative: Vec<f64> = rounds.map(|(own, sum)| own - others(*own, *sum)).collect();
+            standard_deviation(&relative) / (relative.len() as f64).sqrt()
         });
         errors.fold(0.0, f64::max)
     }
@@ -144,16 +157,22 @@ impl Timings {
         for spec in &mut manifest.experiments {
             let has_one_replicate = *spec.replicates.at(size) == 1;
             let mut runs: Vec<_> = runs.of_experiment_mut(&spec.name).collect();
-            self.add_times(spec, has_one_replicate, &mut runs);
+            let served = self.add_times(spec, has_one_replicate, &mut runs);
 
             let sentences = spec.note.take().into_iter();
             let sentences = sentences.chain([self.describe(has_one_replicate)]);
-            let sentences = sentences.chain(describe_largest_doubt(&runs));
+            let sentences = sentences.chain(describe_largest_doubt(&runs, &served));
             spec.note = Some(sentences.collect::<Vec<_>>().join(" "));
         }
     }
 
-    fn add_times(&self, spec: &mut ExperimentSpec, has_one_replicate: bool, runs: &mut [&mut Run]) {
+    /// Returns the settings that are in doubt because of another setting's first call.
+    fn add_times(
+        &self,
+        spec: &mut ExperimentSpec,
+        has_one_replicate: bool,
+        runs: &mut [&mut Run],
+    ) -> BTreeSet<Axes> {
         let times_of = |run: &Run| self.cells.get(&run.cell.id().to_string());
         // The first replicates are replayed first, so only their first calls can fill a cache that all replicates share.
         let leaders = runs.iter().filter(|run| run.cell.replicate == 0);
@@ -192,6 +211,13 @@ impl Timings {
             }
             set_seconds(spec, run, times.median());
         }
+
+        let served = leaders.iter().filter(|(axes, times)| {
+            let own = times.first_call.last().copied().unwrap_or_default() as f64;
+            let mut calls = shared.iter().filter(|call| call.may_serve(axes));
+            calls.any(|call| call.up_to(u64::MAX) > own)
+        });
+        served.map(|(axes, _)| axes.clone()).collect()
     }
 
     fn describe(&self, has_one_replicate: bool) -> String {
@@ -234,14 +260,16 @@ pub fn recorded_times(runs: &RunTable) -> Vec<u64> {
     times
 }
 
-/// Names the largest time that cannot be attributed, if it would visibly change a figure or a table.
-fn describe_largest_doubt(runs: &[&mut Run]) -> Option<String> {
+/// Names the largest time that cannot be attributed, if it would visibly change a figure or a table. A slow first
+/// call is named where it happened, and not in the settings that it may have `served`.
+fn describe_largest_doubt(runs: &[&mut Run], served: &BTreeSet<Axes>) -> Option<String> {
     let mut settings: BTreeMap<&Axes, Vec<&Run>> = BTreeMap::new();
     for run in runs {
         settings.entry(&run.cell.axes).or_default().push(run);
     }
     let amounts = settings.iter().flat_map(|(axes, runs)| {
-        let doubts = Doubt::ALL.into_iter();
+        let is_own = |doubt: &Doubt| *doubt != Doubt::FirstCall || !served.contains(*axes);
+        let doubts = Doubt::ALL.into_iter().filter(is_own);
         doubts.filter_map(move |doubt| Some((*axes, Amount::of(doubt, runs, None)?)))
     });
     let amounts = amounts.filter(|(_, amount)| amount.is_notable());

@@ -10,7 +10,7 @@ use anyhow::{Result, anyhow};
 use harness_core::run::has_results;
 use harness_core::timing::{Timings, timed_cells};
 use harness_core::{Cell, RunTable};
-use harness_scheduler::{Engine, Misuse, Plan, ReplayError, ReplayOptions};
+use harness_scheduler::{Engine, Misuse, Plan, ReplayError, ReplayOptions, Replays};
 
 use crate::error::{Interrupted, UsageError};
 use crate::request::ParsedRequest;
@@ -93,23 +93,28 @@ impl TimingPlan {
         }
     }
 
-    /// Returns the rounds that follow some that took this time, which unlike the estimate excludes a slow first call.
-    fn further(self, done: u32, elapsed: Duration, is_noisy: bool) -> Option<Self> {
-        let round = elapsed / done;
-        let wanted = if is_noisy && done == ROUNDS_ALONE {
-            ROUNDS_IF_NOISY
+    /// Returns the number of rounds that follow the first ones, given the time of a `round` and the relative `error` of
+    /// the times so far.
+    fn further(self, done: u32, round: Duration, error: f64) -> Option<u32> {
+        let wanted = if done == ROUNDS_ALONE {
+            // A standard error falls with the square root of the rounds.
+            let factor = error / NOISE;
+            ROUNDS_IF_NOISY.min((f64::from(done) * factor * factor) as u32)
         } else if done == self.rounds {
             self.wanted
         } else {
             return None;
         };
         let affordable = BUDGET.div_duration_f64(round) as u32;
-        let rounds = affordable.min(wanted).saturating_sub(done);
-        (rounds > 0).then_some(Self {
-            rounds,
-            round: Some(round),
-            ..self
-        })
+        Some(affordable.min(wanted).saturating_sub(done)).filter(|rounds| *rounds > 0)
+    }
+
+    fn describe_calls(&self) -> String {
+        format!(
+            "timing {}, one at a time: a first call and {}",
+            count(self.cells, "cell"),
+            count(self.rounds as usize, "round"),
+        )
     }
 
     /// Says what the timing does, and how long it takes.
@@ -117,14 +122,10 @@ impl TimingPlan {
         let time = self
             .round
             .map(|round| round.saturating_mul(self.rounds.saturating_add(1)));
-        format!(
-            "timing {}, one at a time: a first call and {}, {}",
-            count(self.cells, "cell"),
-            count(self.rounds as usize, "round"),
-            time.map_or("no time estimate yet".to_owned(), |time| {
-                format!("about {}", approximate_time(time))
-            })
-        )
+        let time = time.map_or("no time estimate yet".to_owned(), |time| {
+            format!("about {}", approximate_time(time))
+        });
+        format!("{}, {time}", self.describe_calls())
     }
 }
 
@@ -150,12 +151,12 @@ pub(super) fn time(
     let estimates: Vec<_> = plan.jobs().iter().map(|job| job.estimate).collect();
     let timing = TimingPlan::new(selection, request, asked, &estimates);
 
-    let replay = |timing: TimingPlan, note: String| {
-        let rounds = timing.rounds;
+    let replay = |replays: &mut Replays, rounds: u32, note: String| {
+        let calls = rounds + u32::from(replays.rounds() == 0);
         let mut monitor = project.observer().monitor(&Batch {
             plan: &plan,
             jobs: 1,
-            purpose: Purpose::Timing { rounds },
+            purpose: Purpose::Timing { calls },
             store: &project.store(),
             notes: &[note],
         });
@@ -165,42 +166,53 @@ pub(super) fn time(
             stop: monitor.stop_flag(),
             progress: &*monitor,
         };
-        let replays = engine.replay(&plan, options);
-        monitor.end(replays.is_err());
-        replays.map_err(|error| explain(project, selection, error))
+        let result = engine.replay(&plan, options, replays);
+        monitor.end(result.is_err());
+        result.map_err(|error| explain(project, selection, error))
     };
 
-    let processor = cpu();
-    let mut replays = replay(timing, timing.describe())?;
-    let mut rounds = timing.rounds;
+    // The cached durations include the start of a worker and shared set-ups. So they give no estimate here, and if they
+    // exceed the budget, one round first shows what a round really takes.
     let is_automatic = matches!(asked, TimingRounds::Automatic);
+    let first = TimingPlan {
+        rounds: if is_automatic && timing.rounds < timing.wanted {
+            1
+        } else {
+            timing.rounds
+        },
+        ..timing
+    };
+    let processor = cpu();
+    let mut replays = Replays::default();
+    replay(&mut replays, first.rounds, first.describe_calls())?;
     loop {
         // Only the spread decides on more rounds. Looking at the differences too would inflate the rate of false verdicts.
-        let is_noisy = selection.papers.iter().any(|paper| {
-            let timings = replays.timings(paper.paper.slug, rounds, &processor);
-            timings.relative_error() > NOISE
-        });
-        let more = timing.further(rounds, replays.elapsed(), is_noisy);
-        let Some(more) = more.filter(|_| is_automatic) else {
+        let papers = selection.papers.iter();
+        let timings = papers.map(|paper| replays.timings(paper.paper.slug, &processor));
+        let error = timings.map(|it| it.relative_error()).fold(0.0, f64::max);
+        let (done, round) = (replays.rounds(), replays.elapsed() / replays.rounds());
+        let Some(more) = first.further(done, round, error).filter(|_| is_automatic) else {
             break;
         };
-        let reason = if rounds < timing.wanted {
-            "the replays are faster than the estimate"
+        let reason = if done < first.wanted {
+            ""
         } else {
-            "the times vary"
+            "the times vary, so "
         };
-        replays.append(replay(
-            more,
-            format!("{reason}, so we continue {}", more.describe()),
-        )?);
-        rounds += more.rounds;
+        let note = format!(
+            "{reason}we continue with {}, about {}",
+            count(more as usize, "round"),
+            approximate_time(round * more)
+        );
+        replay(&mut replays, more, note)?;
     }
+    engine.end_replays();
     drop(plan);
 
     let mut all = BTreeMap::new();
     for paper in &mut selection.papers {
         let slug = paper.paper.slug;
-        let timings = replays.timings(slug, rounds, &processor);
+        let timings = replays.timings(slug, &processor);
         if let Some(runs) = tables.get_mut(slug) {
             timings.apply(&mut paper.manifest, request.size, runs);
         }
@@ -306,16 +318,15 @@ mod tests {
             wanted: ROUNDS_ALONE,
             round: Some(BUDGET),
         };
-        let further = |done, seconds, is_noisy| {
-            let more = plan.further(done, Duration::from_secs(seconds), is_noisy);
-            more.map(|it| it.rounds)
-        };
-        assert_eq!(further(1, 1, false), Some(14));
-        assert_eq!(further(1, 20, false), Some(2));
-        assert_eq!(further(1, 60, false), None);
-        assert_eq!(further(3, 30, true), None);
-        assert_eq!(further(15, 15, false), None);
-        assert_eq!(further(15, 15, true), Some(30));
-        assert_eq!(further(45, 45, true), None);
+        let further =
+            |done, seconds, error| plan.further(done, Duration::from_secs(seconds), error);
+        assert_eq!(further(1, 1, 0.0), Some(14));
+        assert_eq!(further(1, 20, 0.0), Some(2));
+        assert_eq!(further(1, 60, 0.0), None);
+        assert_eq!(further(3, 10, 0.1), None);
+        assert_eq!(further(15, 1, NOISE), None);
+        assert_eq!(further(15, 1, 1.25 * NOISE), Some(8));
+        assert_eq!(further(15, 1, 0.1), Some(30));
+        assert_eq!(further(45, 1, 0.1), None);
     }
 }

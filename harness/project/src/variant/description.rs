@@ -35,7 +35,7 @@ pub(crate) fn mark_as_variant(
         _ if is_paper && !files.is_empty() => {
             format!("“{title}” on {}", Vec::from_iter(files).join(" and "))
         }
-        _ if request.time.is_some() && !request.is_sweep() => format!("Running times: {title}"),
+        _ if request.time.is_some() => format!("Running times: {title}"),
         Some(name) => format!("Variant {name} of “{title}”"),
         None => format!("A variant of “{title}”"),
     };
@@ -48,8 +48,13 @@ pub(crate) fn mark_as_variant(
 
     // A caption names the data. A run of the whole paper is read beside the paper's page.
     let keeps_captions = is_paper && request.prints_tables() && data.is_empty();
+    // Only a timed run shows seconds, so its titles and captions stay as declared unless it changes what they describe.
+    let is_only_timed =
+        request.time.is_some() && !request.is_sweep() && request.with.is_none() && data.is_empty();
     for spec in &mut manifest.experiments {
-        if let Some(original) = original.experiment(&spec.name) {
+        if is_only_timed {
+            spec.analysis.clear();
+        } else if let Some(original) = original.experiment(&spec.name) {
             clear_experiment(spec, original, !data.is_empty());
             replace_captions(spec, original, request.size, keeps_captions);
         }

@@ -1,10 +1,12 @@
 //! Adds the running time to a manifest, so that a timed run shows it without further keys.
 
+use std::collections::{BTreeMap, BTreeSet};
+
 use anyhow::Result;
-use harness_core::Value;
 use harness_core::manifest::{
     ExperimentSpec, Figure, FigureX, Manifest, ReferenceLine, SECONDS, Seconds, TableSpec, Target,
 };
+use harness_core::{Size, Value};
 
 use super::sweep::times;
 use crate::error::usage_error;
@@ -34,7 +36,31 @@ pub(crate) fn add_time(manifest: &mut Manifest, request: &ParsedRequest) -> Resu
         add_levels(spec);
         add_table(spec, request);
     }
+    name_files(manifest, request.size);
     Ok(())
+}
+
+/// Displays each value `file:PATH` as the file's name, which suits a caption, unless another file has that name too.
+fn name_files(manifest: &mut Manifest, size: Size) {
+    let mut by_name: BTreeMap<String, BTreeSet<String>> = BTreeMap::new();
+    for spec in &manifest.experiments {
+        let axes = spec.axis_names().into_iter();
+        for value in axes.flat_map(|axis| spec.axis_values(axis, size)) {
+            let word = value.as_text().unwrap_or_default();
+            if let Some(name) = word
+                .strip_prefix("file:")
+                .and_then(|it| it.rsplit('/').next())
+            {
+                let words = by_name.entry(name.to_owned()).or_default();
+                words.insert(word.to_owned());
+            }
+        }
+    }
+    for (name, mut words) in by_name {
+        if let (Some(word), None) = (words.pop_first(), words.first()) {
+            manifest.names.entry(word).or_insert(name);
+        }
+    }
 }
 
 /// Draws each curve against seconds, unless a figure already shows times. Without curves, it draws the time itself.
@@ -116,6 +142,5 @@ fn add_table(spec: &mut ExperimentSpec, request: &ParsedRequest) {
         ..TableSpec::default()
     };
     show_swept_values(&mut table, spec, request);
-    spec.tables.retain(|other| other.id != table.id);
-    spec.tables.push(table);
+    spec.add_table(table);
 }

@@ -67,10 +67,10 @@ pub enum Purpose {
     Read,
     /// The smoke cells whose digests accompany a full-size report.
     Smoke,
-    /// The replays of a timed run, in which every cell runs once more than there are rounds.
+    /// The replays of a timed run, in which every cell runs several times.
     Timing {
-        /// The number of rounds after the warm-up.
-        rounds: u32,
+        /// The number of replays of each cell.
+        calls: u32,
     },
 }
 

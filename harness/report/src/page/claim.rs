@@ -60,7 +60,7 @@ pub(crate) fn claim_view(
             name => text::part_name(manifest, part, escape_literal),
             measured => measured_part(manifest, claim, part),
             criterion => text::criterion(part),
-            state => text::state(part),
+            state => text::state(part, claim.test(&part.test).is_some_and(|it| manifest.is_over_rounds(it, size))),
             is_misread => claim.misread_tests.contains_key(&part.test),
         }
     });

@@ -190,11 +190,16 @@ pub(crate) fn range(part: &Part) -> String {
 }
 
 /// Describes the state of a part, with the estimated replicates that would decide it.
-pub(crate) fn state(part: &Part) -> String {
+pub(crate) fn state(part: &Part, is_over_rounds: bool) -> String {
     let word = part.state.name();
     match (part.state, part.needed) {
         (PartState::Undecided, Some(needed)) => {
-            format!("{word}; about {needed} replicates would decide it")
+            let unit = if is_over_rounds {
+                "rounds"
+            } else {
+                "replicates"
+            };
+            format!("{word}; about {needed} {unit} would decide it")
         }
         _ => word.to_owned(),
     }

@@ -5,10 +5,12 @@ use std::collections::{BTreeMap, BTreeSet};
 use harness_core::axes::Axes;
 use harness_core::manifest::Manifest;
 use harness_core::statistics::median_is_bounded;
+use harness_core::timing::Ranking;
 use harness_core::tuning::is_pilot;
 use harness_formats::summaries::{Summary, TableRow};
 use serde_json::{Value, json};
 
+use super::ranking::{self, RANK, RATIO};
 use super::{LEVEL, SUFFIX, Sweep, TunedAxes, extend_distinct};
 use crate::column::{estimates, times};
 use crate::json::json_number;
@@ -26,9 +28,10 @@ pub struct SweepTable {
     pub experiment: String,
     /// The metrics, most important first.
     pub metrics: Vec<String>,
-    /// The axes that vary: those with the same values in every report, and the others.
-    axes: [Vec<String>; 2],
-    rows: Vec<Row>,
+    /// The axes that vary: those with the same values in every report, and the others. A ranked table has those of
+    /// the problem, and those of the solver.
+    pub(super) axes: [Vec<String>; 2],
+    pub(super) rows: Vec<Row>,
     tuned: Option<TunedAxes>,
     /// The headings of the axes that have a display name or a unit.
     headings: BTreeMap<String, String>,
@@ -36,17 +39,23 @@ pub struct SweepTable {
     names: BTreeMap<harness_core::Value, String>,
     /// The metrics that are running times.
     times: Vec<String>,
+    /// The metrics that are the costs of targets.
+    targets: Vec<String>,
+    /// What its rows can be ranked by.
+    pub(super) ranking: Option<Ranking>,
+    /// Whether it is the table that [`Self::ranked`] returns.
+    pub(super) is_ranked: bool,
 }
 
 #[derive(Clone, Debug)]
-struct Row {
+pub(super) struct Row {
     /// The name of the report; empty if there is only one.
     side: String,
-    axes: Axes,
+    pub(super) axes: Axes,
     /// Whether this is a setting of the paper's own run.
     is_default: bool,
-    values: BTreeMap<String, Summary>,
-    outcomes: Vec<&'static str>,
+    pub(super) values: BTreeMap<String, Summary>,
+    pub(super) outcomes: Vec<&'static str>,
 }
 
 impl SweepTable {
@@ -83,7 +92,10 @@ impl SweepTable {
         for (side, report) in sides {
             let mut side_rows = read_rows(experiment, side, report);
             for row in &mut side_rows {
-                row.values.retain(|metric, _| metrics.contains(metric));
+                // Places in different runs cannot be compared.
+                let is_place = |metric: &str| sides.len() == 1 && [RANK, RATIO].contains(&metric);
+                row.values
+                    .retain(|metric, _| metrics.contains(metric) || is_place(metric));
             }
             side_rows.retain(|row| !row.values.is_empty());
             if side_rows.is_empty() {
@@ -118,6 +130,9 @@ impl SweepTable {
             headings: BTreeMap::new(),
             names: BTreeMap::new(),
             times: Vec::new(),
+            targets: Vec::new(),
+            ranking: None,
+            is_ranked: false,
         })
     }
 
@@ -127,6 +142,9 @@ impl SweepTable {
         self.times.clone_from(&self.metrics);
         self.times
             .retain(|metric| spec.is_some_and(|spec| spec.is_time(metric)));
+
+        let targets = spec.into_iter().flat_map(|spec| &spec.targets);
+        self.targets = targets.map(|target| target.name.clone()).collect();
 
         let names = Names::new(manifest, &self.experiment).in_sweep(true);
         for axis in self.axes.iter().flatten() {
@@ -145,7 +163,7 @@ impl SweepTable {
 
     /// Returns the number of columns that hold axes.
     pub(crate) fn axis_count(&self) -> usize {
-        self.axes.iter().flatten().count()
+        self.axes.iter().flatten().count() + usize::from(self.is_ranked)
     }
 
     /// Marks the rows at the grid points of the paper's own run.
@@ -175,6 +193,7 @@ impl SweepTable {
         // A tuned row has the default value only by chance.
         matches!(medium, Medium::Screen)
             && !self.is_tuned()
+            && !self.is_ranked
             && self.has_own_setting()
             && !self.rows.iter().all(|row| row.is_default)
     }
@@ -193,6 +212,9 @@ impl SweepTable {
             if has_marks && row.is_default { "*" } else { "" }.to_owned()
         })];
         columns.extend(shared.iter().map(|axis| self.axis_column(axis, medium)));
+        if self.is_ranked {
+            columns.push(self.column("rank", |row| self.rank(row)));
+        }
         columns.push(self.column("run", |row| row.side.clone()));
         columns.extend(differing.iter().map(|axis| self.axis_column(axis, medium)));
         columns.extend(
@@ -240,13 +262,17 @@ impl SweepTable {
     fn metric_column(&self, metric: &str, medium: Medium<'_>) -> Vec<String> {
         let heading = match medium {
             Medium::Screen => metric.to_owned(),
+            Medium::Paper(_) if self.is_ranked && metric == self.metrics[0] => "time".to_owned(),
             Medium::Paper(_) => medium.metric(metric),
         };
         let values: Vec<_> = self.rows.iter().map(|row| row.values.get(metric)).collect();
-        let texts = if self.times.iter().any(|time| time == metric) {
-            times(&values, medium, false)
+        let is_cost = self.is_ranked && self.targets.iter().any(|target| target == metric);
+        let texts = if metric == RATIO {
+            values.into_iter().map(ranking::format_ratio).collect()
+        } else if self.times.iter().any(|time| time == metric) {
+            times(&values, is_cost)
         } else {
-            estimates(&values, medium, false)
+            estimates(&values, medium, is_cost)
         };
         std::iter::once(heading).chain(texts).collect()
     }
@@ -258,27 +284,11 @@ impl SweepTable {
 
     /// Like [`Self::note`], for any medium.
     pub(crate) fn explain(&self, medium: Medium<'_>) -> String {
-        let mut text = describe_medians(self.rows.iter().map(|row| row.outcomes.len()));
-        let bounded: Vec<bool> = self
-            .rows
-            .iter()
-            .flat_map(|row| row.values.values())
-            .filter(|summary| summary.low < summary.high)
-            .map(|summary| median_is_bounded(summary.n, LEVEL))
-            .collect();
-
-        text.push_str(match (bounded.contains(&true), bounded.contains(&false)) {
-            (false, false) => "",
-            (true, false) => " Brackets hold a 95 % confidence interval.",
-            (true, true) => {
-                " Brackets hold a 95 % confidence interval, or the range of fewer than 6 runs."
-            }
-            (false, true) if matches!(medium, Medium::Paper(_)) => " Brackets hold their range.",
-            (false, true) => {
-                " Brackets hold their range; a 95 % confidence interval needs `--replicates 6`."
-            }
-        });
-
+        let mut text = if self.is_ranked {
+            self.explain_ranks(medium)
+        } else {
+            self.explain_medians(medium)
+        };
         if self
             .rows
             .iter()
@@ -292,7 +302,45 @@ impl SweepTable {
         if let Some(tuned) = &self.tuned {
             text.push_str(&tuned.note(self.points(), medium));
         }
+        if !self.times.is_empty() && matches!(medium, Medium::Screen) {
+            text.push_str(" Seconds from different runs cannot be compared, even on one machine.");
+        }
         text
+    }
+
+    fn explain_medians(&self, medium: Medium<'_>) -> String {
+        let bounded: Vec<bool> = self
+            .rows
+            .iter()
+            .flat_map(|row| row.values.iter())
+            .filter(|(metric, y)| self.metrics.contains(metric) && y.low < y.high)
+            .map(|(_, y)| median_is_bounded(y.n, LEVEL))
+            .collect();
+        let brackets = match (bounded.contains(&true), bounded.contains(&false)) {
+            (false, false) => String::new(),
+            (true, true) => {
+                " Brackets hold a 95 % confidence interval, or the range of fewer than 6 runs."
+                    .to_owned()
+            }
+            (is_bounded, _) => self.explain_brackets(is_bounded, medium),
+        };
+        describe_medians(self.rows.iter().map(|row| row.outcomes.len())) + &brackets
+    }
+
+    /// Returns whether the spread of the numbers is that of the rounds of a timed run.
+    pub(super) fn is_over_rounds(&self) -> bool {
+        !self.times.is_empty() && self.rows.iter().all(|row| row.outcomes.len() == 1)
+    }
+
+    /// Says what the brackets hold, after a space.
+    pub(super) fn explain_brackets(&self, is_bounded: bool, medium: Medium<'_>) -> String {
+        let option = match medium {
+            _ if is_bounded => return " Brackets hold a 95 % confidence interval.".to_owned(),
+            Medium::Paper(_) => return " Brackets hold their range.".to_owned(),
+            Medium::Screen if self.is_over_rounds() => "--time=6",
+            Medium::Screen => "--replicates 6",
+        };
+        format!(" Brackets hold their range; a 95 % confidence interval needs `{option}`.")
     }
 
     /// Returns an object for each row and metric, with all axes.
@@ -312,6 +360,13 @@ impl SweepTable {
                 object["tuned"] = json!(tuned.axes().collect::<Vec<_>>().join(","));
                 object["tuned_on"] = json!(tuned.metric);
                 object["at_edge"] = json!(tuned.is_at_edge(&row.axes));
+            }
+            if self
+                .ranking
+                .as_ref()
+                .is_some_and(|it| it.target.name == *metric)
+            {
+                ranking::add_place(&mut object, row);
             }
             if !row.side.is_empty() {
                 object["run"] = json!(row.side);

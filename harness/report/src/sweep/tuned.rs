@@ -95,11 +95,18 @@ impl TunedAxes {
     /// Says how the values in a table with rows at these points were chosen, after a space.
     pub(crate) fn note<'a>(
         &self,
-        mut points: impl Iterator<Item = &'a Axes>,
+        points: impl Iterator<Item = &'a Axes>,
         medium: Medium<'_>,
     ) -> String {
-        let mut text = format!(" Each row has {}.", self.describe(medium));
-        if points.any(|point| self.is_at_edge(point)) {
+        let points: Vec<&Axes> = points.collect();
+        let has_value = |point: &&Axes| self.axes().any(|axis| point.get(axis).is_some());
+        let row = if points.iter().all(has_value) {
+            "row"
+        } else {
+            "tuned method"
+        };
+        let mut text = format!(" Each {row} has {}.", self.describe(medium));
+        if points.iter().any(|point| self.is_at_edge(point)) {
             text.extend([" ", Self::EDGE]);
         }
         text

@@ -44,7 +44,7 @@ pub enum ReplayError {
 /// The options of a replay.
 #[derive(Clone, Copy)]
 pub struct ReplayOptions<'a> {
-    /// The number of rounds that follow each cell's first call.
+    /// The number of rounds. Each cell's first call precedes them, unless earlier replays have made it.
     pub rounds: u32,
     /// The results that the replays must give, by paper.
     pub expected: &'a BTreeMap<String, RunTable>,
@@ -54,12 +54,13 @@ pub struct ReplayOptions<'a> {
     pub progress: &'a dyn Progress,
 }
 
-/// Replays every cell of a plan.
+/// Replays every cell of a plan, and adds the times to those of earlier rounds.
 pub(crate) fn replay(
     plan: &Plan<'_>,
     datasets: &Datasets,
     options: ReplayOptions<'_>,
-) -> Result<Replays, ReplayError> {
+    replays: &mut Replays,
+) -> Result<(), ReplayError> {
     let _files = plan.files.enter();
     // The cells that a claim compares share a replicate. They take turns, so a change of the machine's speed affects all.
     let mut blocks: BTreeMap<_, Vec<&Job>> = BTreeMap::new();
@@ -77,11 +78,11 @@ pub(crate) fn replay(
     // The first replicates come first, so that missing marks are found early.
     let mut blocks: Vec<_> = blocks.into_values().collect();
     blocks.sort_by_key(|block| block[0].cell.replicate);
-    let mut replays = Replays::default();
     for block in blocks {
-        replayer.replay_block(&block, &mut replays)?;
+        replayer.replay_block(&block, replays)?;
     }
-    Ok(replays)
+    replays.rounds += options.rounds;
+    Ok(())
 }
 
 struct Replayer<'a> {
@@ -100,7 +101,10 @@ impl Replayer<'_> {
             turns.push((job, setups.of_cell(job, point)));
         }
 
-        for round in 0..=self.options.rounds {
+        // Round 0 is the first call.
+        let first = replays.rounds + u32::from(replays.rounds > 0);
+        turns.rotate_left(first as usize % jobs.len());
+        for round in first..=replays.rounds + self.options.rounds {
             let begin = clock::now();
             for (job, setups) in &turns {
                 let (run, reading) = self.replay_cell(job, setups)?;

@@ -119,6 +119,7 @@ pub struct Replays {
     cells: BTreeMap<Cell, Vec<Laps>>,
     /// The time that the rounds took, with their evaluation.
     pub(super) elapsed: Duration,
+    pub(super) rounds: u32,
 }
 
 impl Replays {
@@ -136,18 +137,14 @@ impl Replays {
         self.elapsed
     }
 
-    /// Appends further rounds of the same cells.
-    pub fn append(&mut self, later: Self) {
-        self.elapsed += later.elapsed;
-        for (cell, calls) in later.cells {
-            let rounds = calls.into_iter().skip(1);
-            self.cells.entry(cell).or_default().extend(rounds);
-        }
+    /// Returns the number of rounds, without the first calls.
+    pub const fn rounds(&self) -> u32 {
+        self.rounds
     }
 
     /// Returns the times of one paper's cells. If one uses threads or waits in most rounds, its CPU time would flatter
     /// it, so all get the wall clock.
-    pub fn timings(&self, slug: &str, rounds: u32, processor: &str) -> Timings {
+    pub fn timings(&self, slug: &str, processor: &str) -> Timings {
         let own = || self.cells.iter().filter(|(cell, _)| *cell.paper == *slug);
         let is_concurrent = |rounds: &[Laps]| {
             2 * rounds.iter().filter(|laps| laps.is_concurrent).count() > rounds.len()
@@ -165,7 +162,7 @@ impl Replays {
         Timings {
             processor: processor.to_owned(),
             clock,
-            rounds,
+            rounds: self.rounds,
             cells: cells.collect(),
         }
     }

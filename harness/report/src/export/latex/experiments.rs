@@ -44,12 +44,21 @@ impl Document {
                 names: results.names(spec),
                 sweep: sweep.and_then(|sweep| sweep.table(results.manifest, &results.report)),
             };
+            // A ranking and its figures precede everything else, also the claims.
+            let ranking = experiment.ranking();
+            if let Some(table) = &ranking {
+                self.table(&format!("{}_ranking", spec.name), table);
+                self.lead_with_last();
+            }
             for figure in &spec.figures {
                 let stem = file_stem(&spec.name, &figure.id);
                 if let Some(plot) = plots.remove(&stem) {
                     let rows = &results.report.figures[&stem];
                     let caption = experiment.figure_caption(figure, &plot, rows) + note;
                     self.plot(&stem, &LinePlot::new(&caption, plot));
+                    if ranking.is_some() && spec.draws_time(figure) {
+                        self.lead_with_last();
+                    }
                 }
             }
             for (name, table) in experiment.tables() {
@@ -100,16 +109,35 @@ impl Experiment<'_> {
         let mut points = grid::points(spec, results.size);
         points.retain(|point| figure.select.takes(point));
         let choices = Choices::read(results.manifest, spec, results.size, &results.report)?;
-        let chosen = choices.chosen(&points, &free);
+        let all = choices.chosen(&points, &free);
+        let mut chosen = all.clone();
+        chosen.retain(|point| tuned.axes().any(|axis| point.get(axis).is_some()));
+        if chosen.is_empty() && !all.is_empty() {
+            return None;
+        }
 
-        let mut text = format!("Each setting has {}", tuned.describe(Medium::Paper(names)));
+        let setting = if chosen.len() == all.len() {
+            "setting"
+        } else {
+            "tuned method"
+        };
+        let mut text = format!(
+            "Each {setting} has {}",
+            tuned.describe(Medium::Paper(names))
+        );
         let at_edge = chosen.iter().filter(|it| tuned.is_at_edge(it)).count();
         if (1..=MAX_CHOICES).contains(&chosen.len()) {
             let phrases = chosen.iter().map(|point| {
                 let values = list(tuned.axes().filter_map(|axis| {
-                    Some(tuned.marked(names.quantity(axis, point.get(axis)?), point, axis))
+                    // Among methods with different hyperparameters, a value needs the name of its own.
+                    let value = if tuned.axes().all(|axis| point.get(axis).is_some()) {
+                        names.quantity(axis, point.get(axis)?)
+                    } else {
+                        names.setting(axis, point.get(axis)?)
+                    };
+                    Some(tuned.marked(value, point, axis))
                 }));
-                match names.series(&distinguishing(point, &chosen).without(&free)) {
+                match names.series(&distinguishing(point, &all).without(&free)) {
                     setting if setting.is_empty() => values,
                     setting => format!("{values} for {setting}"),
                 }
@@ -157,10 +185,37 @@ impl Experiment<'_> {
         format!("Fixed: {}.", settings.collect::<Vec<_>>().join(", "))
     }
 
+    /// Returns the ranking of a timed run.
+    fn ranking(&self) -> Option<Table> {
+        let ranked = self.sweep.as_ref()?.ranked()?;
+        let medium = Medium::Paper(self.names);
+        let condition = ranked.ranked_by()?.target.condition();
+        // The first two columns are the time and its ratio.
+        let columns = match &ranked.metrics[2..] {
+            [] => String::new(),
+            others => {
+                let described = describe_metrics(&self.spec.descriptions, others);
+                let described = described.replace(" (∞ if not reached)", "");
+                with_formulas(&format!("The table also gives {described}."))
+            }
+        };
+        let caption = sentences([
+            title(&format!("Solvers ranked by their time until {condition}")),
+            columns,
+            ranked.explain(medium),
+            self.fixed_settings(&Axes::new()),
+            self.note_on_time(true),
+        ]);
+        let mut rows = ranked.cells(&ranked.metrics, medium);
+        let header = rows.remove(0);
+        Some(table(&caption, header, ranked.axis_count(), rows))
+    }
+
     /// Returns the declared tables by file name, and the sweep's own if none of them is the same.
     fn tables(&self) -> Vec<(String, Table)> {
         let mut tables = Vec::new();
-        let mut has_whole_sweep = false;
+        let mut has_whole_sweep = self.sweep.iter().any(|it| it.ranked().is_some());
+        let added = self.spec.table_of_times().map(|table| &table.id);
         for spec in &self.spec.tables {
             let stem = file_stem(&self.spec.name, &spec.id);
             let data = self.results.report.tables.get(&stem);
@@ -168,8 +223,8 @@ impl Experiment<'_> {
                 continue;
             };
             let table = match self.sweep.as_ref().filter(|it| covers(it, spec, data)) {
-                // The tables of a timed run would repeat its times, so the first has all columns and stands for the others.
-                Some(sweep) if spec.metrics.iter().any(|it| self.spec.is_time(it)) => {
+                // The table that a timed run adds has all columns, unless a ranking or a declared table replaces it.
+                Some(sweep) if added == Some(&spec.id) => {
                     if std::mem::replace(&mut has_whole_sweep, true) {
                         continue;
                     }

@@ -30,6 +30,8 @@ pub struct Document {
     title: String,
     /// Paths without `.tex`, and contents.
     parts: Vec<(String, String)>,
+    /// The number of parts that were moved to the front.
+    leading: usize,
 }
 
 impl Document {
@@ -38,6 +40,7 @@ impl Document {
         Self {
             title: text::with_formulas(title),
             parts: Vec::new(),
+            leading: 0,
         }
     }
 
@@ -58,6 +61,12 @@ impl Document {
     /// Appends `PATH.tex` with this LaTeX source.
     pub fn part(&mut self, path: String, source: String) {
         self.parts.push((path, source));
+    }
+
+    /// Moves the latest part to the front, behind those that were moved before it.
+    fn lead_with_last(&mut self) {
+        self.parts[self.leading..].rotate_right(1);
+        self.leading += 1;
     }
 
     /// Returns all files, by their paths relative to the export folder.

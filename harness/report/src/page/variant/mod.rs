@@ -255,10 +255,15 @@ impl<'a> Page<'a> {
     fn section(&self, spec: &'a ExperimentSpec) -> Value {
         let results = self.results;
         let figures = self.figures(spec);
+        let mut sweeps = self.variant.sweeps.iter();
+        let sweep = sweeps.find(|sweep| sweep.experiment == spec.name);
+        let table = sweep.and_then(|sweep| sweep.table(results.manifest, &results.report));
+        let ranked = table.as_ref().and_then(SweepTable::ranked);
         let common = context! {
             name => &spec.name,
             question => escape_markdown(spec.question.trim()),
             note => note(spec),
+            is_ranked => ranked.is_some(),
             figures => figures.iter().map(|figure| figure_view(results, self.kind, spec, figure)).collect::<Value>(),
         };
 
@@ -274,12 +279,9 @@ impl<'a> Page<'a> {
             return context! { table => wording.table(leading.into_iter()).view(), rest, ..common };
         }
 
-        let sweep = self
-            .variant
-            .sweeps
-            .iter()
-            .find(|sweep| sweep.experiment == spec.name);
-        let table = sweep.and_then(|sweep| sweep.table(results.manifest, &results.report));
+        if let Some(ranked) = ranked {
+            return context! { table => sweep_view(&ranked, spec), ..common };
+        }
 
         // A sweep that includes the paper's setting needs no comparison with the reference run.
         let has_default_rows = sweep.is_some_and(|sweep| !sweep.axes.is_empty())
@@ -320,9 +322,10 @@ impl<'a> Page<'a> {
         let (measured, criterion) =
             measured_under_name(manifest, claim, finding, |name| self.without_dataset(name));
 
-        let mut notes: Vec<String> = part.and_then(missing_number).into_iter().collect();
-        notes.extend(part.and_then(|part| wider_interval(finding, part)));
         let test = part.and_then(|part| claim.test(&part.test));
+        let is_over_rounds = test.is_some_and(|it| manifest.is_over_rounds(it, self.results.size));
+        let mut notes = Vec::from_iter(part.and_then(|part| missing_number(part, is_over_rounds)));
+        notes.extend(part.and_then(|part| wider_interval(finding, part)));
         if test.is_some_and(|test| self.variant.on_other_data.contains(&test.experiment)) {
             notes.push("Measured on built-in data, not on yours.".to_owned());
         }

@@ -133,7 +133,7 @@ pub(super) fn claim_result(
 }
 
 /// Explains why a measurement has no finite estimate or no confidence interval.
-pub fn missing_number(part: &Part) -> Option<String> {
+pub fn missing_number(part: &Part, is_over_rounds: bool) -> Option<String> {
     let has_interval = matches!(part.estimand, Estimand::Mean | Estimand::Median);
     if part.n == 0 || part.estimate.is_nan() {
         None
@@ -143,9 +143,14 @@ pub fn missing_number(part: &Part) -> Option<String> {
                 .to_owned(),
         )
     } else if has_interval && part.low.is_infinite() && part.high.is_infinite() {
-        let runs = if part.n == 1 { "run is" } else { "runs are" };
+        let (run, remedy) = if is_over_rounds {
+            ("round", "`--time=N` sets their number")
+        } else {
+            ("run", "raise `--replicates`")
+        };
+        let verb = if part.n == 1 { " is" } else { "s are" };
         Some(format!(
-            "{} {runs} too few for a confidence interval; raise `--replicates`.",
+            "{} {run}{verb} too few for a confidence interval; {remedy}.",
             part.n
         ))
     } else {

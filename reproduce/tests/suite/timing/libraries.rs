@@ -274,13 +274,17 @@ fn the_cost_of_tiny_marks_decides_nothing_and_is_not_taken_for_threads() {
 
 #[test]
 #[ignore = "needs Python"]
-fn a_mark_waits_for_a_gpu_that_pytorch_has_started() {
+fn a_mark_waits_for_every_gpu_that_pytorch_uses() {
+    // The work is on the second GPU, and the third has not been started.
     let run = timed(&[
         "queue = []",
-        "def synchronize():",
-        "    while queue:",
+        "def synchronize(index):",
+        "    assert index != 2",
+        "    while queue and index == 1:",
         "        spend(queue.pop())",
-        "sys.modules['torch.cuda'] = types.SimpleNamespace(is_initialized=lambda: True, synchronize=synchronize)",
+        "sys.modules['torch.cuda'] = types.SimpleNamespace(",
+        "    is_initialized=lambda: True, synchronize=synchronize, device_count=lambda: 3,",
+        "    current_device=lambda: 0, memory_reserved=lambda index: index == 1)",
         "for step in cell.checkpoints:",
         "    queue.append(1000)",
         "    with cell.timed():",
@@ -288,6 +292,18 @@ fn a_mark_waits_for_a_gpu_that_pytorch_has_started() {
         "    evaluate(cell, step)",
     ]);
     assert_wins_in(&run, 0.03);
+}
+
+#[test]
+#[ignore = "needs Python"]
+fn no_collection_in_a_mark_scans_the_imported_objects() {
+    let run = timed(&[
+        "import gc",
+        "with cell.timed():",
+        "    spend(300 * any(it is globals() for it in gc.get_objects()))",
+        "loop(cell, 2)",
+    ]);
+    assert_wins_in(&run, 0.02);
 }
 
 #[test]

@@ -4,15 +4,17 @@ from __future__ import annotations
 
 import functools
 from dataclasses import dataclass
-from pathlib import Path
+from typing import Any
 
 import numpy as np
 from numpy.typing import NDArray
-from sklearn.datasets import make_regression
+from scipy import sparse
 from sklearn.linear_model import Lasso
-from sklearn.preprocessing import scale
+from sklearn.preprocessing import normalize, scale
 
 Array = NDArray[np.float64]
+# A NumPy array or a `scipy.sparse.csc_array`.
+Matrix = Any
 
 # The duality gap must prove the minimum to this accuracy.
 CERTIFIED = 1e-10
@@ -20,21 +22,33 @@ CERTIFIED = 1e-10
 
 @dataclass
 class Problem:
-    """The n × d matrix A, the response b and the penalty λ."""
+    """The n × d matrix A, the response b and the penalty λ. A is stored by columns, and is sparse if the data are."""
 
-    A: Array
+    A: Matrix
     b: Array
     lam: float
 
     @classmethod
-    def standardised(cls, features: Array, response: Array, penalty: float) -> Problem:
+    def standardised(cls, features: Matrix, response: Array, penalty: float) -> Problem:
         """Standardises the data, so that f(0) = 1/2. `penalty` is a fraction of the smallest λ whose solution is 0."""
-        A, b = np.asfortranarray(scale(features)), scale(response)
+        b = scale(response)
+        if sparse.issparse(features):
+            # Centring would fill the matrix, so its columns are only scaled.
+            A = sparse.csc_array(normalize(features, axis=0) * np.sqrt(len(b)))
+            # scikit-learn's solvers need indices of 32 bits.
+            A.indices, A.indptr = A.indices.astype(np.int32), A.indptr.astype(np.int32)
+        else:
+            A = np.asfortranarray(scale(features))
         return cls(A, b, penalty * float(np.abs(A.T @ b).max()) / len(b))
+
+    def copy(self) -> Problem:
+        """Returns a copy that a solver may overwrite."""
+        return Problem(self.A.copy() if sparse.issparse(self.A) else self.A.copy("F"), self.b.copy(), self.lam)
 
     def value(self, x: Array) -> float:
         """Returns f(x)."""
-        return float(np.mean((self.A @ x - self.b) ** 2) / 2 + self.lam * np.abs(x).sum())
+        residual = self.A @ x - self.b
+        return float(residual @ residual / (2 * len(self.b)) + self.lam * np.abs(x).sum())
 
     def lower_bound(self, x: Array) -> float:
         """Returns the dual objective at the rescaled residual of x, which is at most the minimum."""
@@ -43,39 +57,46 @@ class Problem:
         return float(np.mean(dual * (self.b - dual / 2)))
 
     def minimum(self) -> float:
-        """Returns f*, certified by the duality gap."""
-        x = Lasso(self.lam, fit_intercept=False, tol=CERTIFIED / 100, max_iter=1_000_000).fit(self.A, self.b).coef_
-        gap = self.value(x) - self.lower_bound(x)
+        """Returns a lower bound within `CERTIFIED` of f*, so that no suboptimality is understated."""
+        x = Lasso(self.lam, fit_intercept=False, tol=CERTIFIED / 2, max_iter=1_000_000).fit(self.A, self.b).coef_
+        bound = self.lower_bound(x)
+        gap = self.value(x) - bound
         if not gap <= CERTIFIED:
             raise ValueError(f"the minimum is certified only to {gap:.0e}; choose a larger `penalty`")
-        return self.value(x)
+        return bound
 
 
-def read_table(path: str) -> tuple[Array, Array]:
-    """Returns the features and the response of a CSV file that has a header, and the response in its last column."""
-    header, *rows = Path(path).read_text(encoding="utf-8-sig").splitlines() or [""]
-    expected = "expected a header line, then rows of comma-separated numbers with the response last"
-    if np.isfinite(np.genfromtxt([header or "-"], delimiter=",")).all() or len(rows) < 2:
-        raise ValueError(f"{path}: {expected}")
-    try:
-        table = np.loadtxt(rows, delimiter=",", ndmin=2)
-    except ValueError as error:
-        raise ValueError(f"{path}: {expected}; {error}") from error
-    if table.shape[1] < 2 or not np.isfinite(table).all() or np.ptp(table[:, -1]) == 0:
-        raise ValueError(f"{path}: expected finite numbers, at least one feature and a response that varies")
-    return table[:, :-1], table[:, -1]
+def synthetic(n: int, d: int, seed: int) -> tuple[Array, Array]:
+    """Returns Gaussian features, and a noisy response that depends on 20 of them."""
+    rng = np.random.default_rng(seed)
+    features = rng.standard_normal((n, d))
+    return features, features[:, :20] @ rng.uniform(size=20) + rng.normal(scale=0.5, size=n)
 
 
-@functools.lru_cache(maxsize=8)
+@functools.lru_cache(maxsize=2)
+def tiny(is_sparse: bool) -> Problem:
+    """Returns a small problem with the same types as a real one."""
+    features, response = synthetic(30, 60, seed=0)
+    return Problem.standardised(sparse.csr_array(features) if is_sparse else features, response, 0.01)
+
+
 def load(data: str, penalty: float, seed: int) -> tuple[Problem, float]:
-    """Returns a problem and its minimum. The cache hides nothing, because no solver's time includes this."""
+    """Returns a problem and its minimum. Only synthetic data depend on the seed."""
+    return solved(data, penalty, seed if data == "synthetic" else 0)
+
+
+@functools.lru_cache(maxsize=32)
+def solved(data: str, penalty: float, seed: int) -> tuple[Problem, float]:
+    """Builds a problem once. The cache hides nothing, because no solver's time includes this."""
     if not penalty > 0:
         raise ValueError("`penalty` must be positive")
     if data.startswith("file:"):
-        features, response = read_table(data.removeprefix("file:"))
+        # Only files need polars, which takes a while to import.
+        from datafiles import read
+
+        features, response = read(data.removeprefix("file:"))
     elif data == "synthetic":
-        # A cell's seeds have 53 bits, and scikit-learn accepts 32.
-        features, response = make_regression(200, 500, n_informative=20, noise=50, random_state=seed % 2**32)
+        features, response = synthetic(200, 500, seed)
     else:
         raise ValueError(f"`data` must be `synthetic` or `file:PATH`, not `{data}`")
     problem = Problem.standardised(features, response, penalty)

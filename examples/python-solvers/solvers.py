@@ -1,4 +1,4 @@
-"""The solvers. To add one, write its function here, and add its name to `method` in paper.toml."""
+"""The solvers. To add one, write its function here, and add a line to `cases` in paper.toml."""
 
 from __future__ import annotations
 
@@ -8,11 +8,13 @@ from collections.abc import Callable
 import numpy as np
 from problem import Array, Problem
 from scipy.optimize import Bounds, minimize
+from scipy.sparse.linalg import LinearOperator, eigsh
 from sklearn.linear_model import Lasso
 
 Report = Callable[[Array], None]
-Iterative = Callable[[Problem, Report], None]
-Restarted = Callable[[Problem, int], Array]
+# A solver receives the problem, `report` or `max_iter`, its hyperparameters and, if it has that argument, a `seed`.
+Iterative = Callable[..., None]
+Restarted = Callable[..., Array]
 
 ITERATIVE: dict[str, Iterative] = {}
 RESTARTED: dict[str, Restarted] = {}
@@ -32,12 +34,16 @@ def restarted(solver: Restarted) -> Restarted:
 
 def proximal_step(problem: Problem) -> Callable[[Array], Array]:
     """Returns the proximal gradient step with step size 1/L. Computing L is part of the solver's time."""
-    A, b = problem.A, problem.b
-    largest = np.linalg.eigvalsh(A.T @ A if A.shape[1] < len(b) else A @ A.T)[-1]
+    A, At, b = problem.A, problem.A.T, problem.b
+    d = A.shape[1]
+    gram = LinearOperator((d, d), lambda v: At @ (A @ v), dtype=float)
+    [largest] = eigsh(gram, k=1, v0=np.cos(np.arange(d)), tol=1e-3, return_eigenvectors=False)
+    # Lanczos' method may draw random numbers, on which these digits do not depend.
+    largest = float(f"{1.01 * largest:.2e}")
     threshold = problem.lam * len(b) / largest
 
     def step(x: Array) -> Array:
-        z: Array = x - A.T @ (A @ x - b) / largest
+        z: Array = x - At @ (A @ x - b) / largest
         z -= z.clip(-threshold, threshold)
         return z
 
@@ -64,14 +70,25 @@ def fista(problem: Problem, report: Report) -> None:
 
 
 @iterative
+def inertial_ista(problem: Problem, report: Report, momentum: float) -> None:
+    """FISTA with a constant momentum, which paper.toml tunes."""
+    step, x = proximal_step(problem), np.zeros(problem.A.shape[1])
+    y = x
+    while True:
+        x, previous = step(y), x
+        y = x + momentum * (x - previous)
+        report(x)
+
+
+@iterative
 def lbfgsb(problem: Problem, report: Report) -> None:
     """SciPy's L-BFGS-B on x = u − v with u, v ≥ 0, which makes the problem smooth."""
-    A, b, lam = problem.A, problem.b, problem.lam
+    A, At, b, lam = problem.A, problem.A.T, problem.b, problem.lam
     n, d = A.shape
 
     def objective(z: Array) -> tuple[float, Array]:
         residual = A @ (z[:d] - z[d:]) - b
-        gradient = A.T @ residual / n
+        gradient = At @ residual / n
         return residual @ residual / (2 * n) + lam * z.sum(), np.concatenate([lam + gradient, lam - gradient])
 
     minimize(

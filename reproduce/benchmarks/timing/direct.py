@@ -1,6 +1,7 @@
-"""Times the solvers of `new --python --solvers` without the harness: `direct.py SEED PENALTY`, in the starter's folder.
+"""Times the solvers of `new --python --solvers` without the harness: `direct.py SEED PENALTY MOMENTUM`.
 
-It prints each solver's median wall-clock seconds to the first checkpoint that meets the starter's target, as JSON.
+In the starter's folder, it prints as JSON each solver's median wall-clock seconds to the first checkpoint that meets
+the target.
 """
 
 from __future__ import annotations
@@ -54,6 +55,7 @@ def main() -> None:
     warnings.simplefilter("ignore", ConvergenceWarning)
     problem, minimum = load("synthetic", float(sys.argv[2]), int(sys.argv[1]))
     runs: dict[str, Callable[[], Array]] = {}
+    ITERATIVE["inertial-ista"] = functools.partial(ITERATIVE["inertial-ista"], momentum=float(sys.argv[3]))
     for method in [*ITERATIVE, *RESTARTED]:
         steps = next(k for k in CHECKPOINTS if problem.value(solve(method, problem, k)) - minimum <= LEVEL)
         runs[method] = functools.partial(solve, method, problem, steps)

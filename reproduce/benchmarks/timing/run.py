@@ -128,8 +128,12 @@ def starter(bench: Bench) -> None:
         output, _ = lasso.call([bench.program, "run", f"--time={STARTER_ROUNDS}", "--json"])
         rows = [row for row in json.loads(output)["papers"][0]["table"] if row["metric"] == "seconds-needed"]
         for penalty in {row["axis.penalty"] for row in rows}:
-            direct = json.loads(lasso.call([sys.executable, "direct.py", str(bench.seed), str(penalty)])[0])
-            for row in [row for row in rows if row["axis.penalty"] == penalty]:
+            own = [row for row in rows if row["axis.penalty"] == penalty]
+            [momentum] = [row["axis.momentum"] for row in own if "axis.momentum" in row]
+            direct = json.loads(
+                lasso.call([sys.executable, "direct.py", *map(str, [bench.seed, penalty, momentum])])[0]
+            )
+            for row in own:
                 pairs[penalty, row["axis.method"]].append((row["median"], direct[row["axis.method"]]))
 
     for (penalty, method), turns in sorted(pairs.items()):

@@ -72,9 +72,10 @@ fn describe_shape(numbers: &Numbers) -> String {
     format!("{rows} rows of {width} number{plural}")
 }
 
-/// Returns the path in the text after `file:`, without any network options.
+/// Returns the path in the text after `file:`, without the options of a network or a table's `:label=COLUMN`.
 pub fn path_of(file: &str) -> &str {
-    NetworkOptions::split(file).0
+    let path = NetworkOptions::split(file).0;
+    path.split_once(":label=").map_or(path, |(path, _)| path)
 }
 
 /// Reads an edge list. Options may follow the path, as in `net.txt:weights=ignore:loops=drop`.

@@ -13,6 +13,9 @@ use crate::error::usage_error;
 use crate::request::ParsedRequest;
 use crate::workspace::{LoadedPaper, Project};
 
+/// The axis by which the Python benchmark names its data.
+const DATA_AXIS: &str = "data";
+
 /// Parses the `--data` options of a request. One without a name appears once for each dataset that it replaces.
 pub(crate) fn arguments(project: &Project, request: &ParsedRequest) -> Result<Vec<DataArgument>> {
     let mut arguments = Vec::new();
@@ -32,6 +35,7 @@ pub(crate) fn arguments(project: &Project, request: &ParsedRequest) -> Result<Ve
 fn targets(project: &Project, request: &ParsedRequest, text: &str) -> Result<BTreeSet<String>> {
     let available = Datasets::new(project.datasets());
     let mut targets = BTreeSet::new();
+    let mut remedy = None;
     for mut selected in project.load_requested(request)? {
         if let Some(extended) = request.extended(project, &selected.paper)? {
             selected.manifest = extended.into();
@@ -49,7 +53,7 @@ fn targets(project: &Project, request: &ParsedRequest, text: &str) -> Result<BTr
         }
 
         match names.as_slice() {
-            [] => {}
+            [] => remedy = command_with_file(project, &selected, request),
             [only] => drop(targets.insert(only.clone())),
             several => {
                 let options = several.iter().map(|name| quoted(&format!("{name}={text}")));
@@ -63,12 +67,49 @@ fn targets(project: &Project, request: &ParsedRequest, text: &str) -> Result<BTr
     }
 
     if targets.is_empty() {
+        if let (Some(command), [] | [_]) = (remedy, &request.papers[..]) {
+            return usage_error(format!(
+                "--data {text}: this program reads its data itself, from the axis `{DATA_AXIS}`; if it accepts files, run\n  {command}"
+            ));
+        }
         return usage_error(format!(
             "--data {text}: no selected experiment reads a dataset at size {}",
             request.size.word()
         ));
     }
     Ok(targets)
+}
+
+/// Returns the request with `--set data=file:PATH` instead of `--data`, if the paper's worker has that axis.
+fn command_with_file(
+    project: &Project,
+    selected: &LoadedPaper,
+    request: &ParsedRequest,
+) -> Option<String> {
+    let manifest = &selected.manifest;
+    let mut specs = manifest.experiments.iter();
+    let has_axis = specs.any(|spec| spec.axis_names().contains(&DATA_AXIS));
+    if manifest.worker.is_none() || !manifest.is_paper() || !has_axis {
+        return None;
+    }
+
+    let value = |text: &str| {
+        let given = DataArgument::parse_for(DATA_AXIS, text).ok()?;
+        let label = given
+            .options
+            .preparation
+            .label
+            .map(|it| format!(":label={it}"));
+        let value = format!("file:{}{}", given.path, label.unwrap_or_default());
+        Some(value.replace(',', "\\,"))
+    };
+    let mut options = request.options();
+    let values = options.data.drain(..).map(|text| value(&text));
+    let values: Vec<String> = values.collect::<Option<_>>()?;
+    options
+        .set
+        .push(format!("{DATA_AXIS}={}", values.join(",")));
+    Some(project.command(selected.paper.slug, &options))
 }
 
 /// Returns the dataset of a paper's `[own-data]`, or else those that its selected experiments read.

@@ -47,6 +47,8 @@ struct Batch {
     written: BTreeSet<PathBuf>,
     /// The files and folders that cache keys cover, besides the sources.
     covered: BTreeSet<PathBuf>,
+    /// The files in its folder that axes name. They are tracked, but need no place in `sources`.
+    named: Vec<PathBuf>,
     /// The kinds of cells that have ended.
     kinds: BTreeSet<String>,
     /// The extensions of the files that the first cell of a kind has read.
@@ -94,10 +96,10 @@ impl Program {
         let named: BTreeSet<_> = values
             .filter_map(|(_, value)| value.as_text()?.strip_prefix("file:"))
             .collect();
-        let named = named
-            .into_iter()
-            .filter_map(|name| Path::new(name).canonicalize().ok());
-        covered.extend(named.filter(|path| path.is_file() && !path.starts_with(&root)));
+        let named = named.into_iter().map(kit_files::axis::path_of);
+        let named = named.filter_map(|name| Path::new(name).canonicalize().ok());
+        let (named, outside): (Vec<_>, Vec<_>) = named.partition(|path| path.starts_with(&root));
+        covered.extend(outside.into_iter().filter(|path| path.is_file()));
 
         let is_output = self.real_outputs();
         let is_excluded = |path: &Path| {
@@ -128,6 +130,7 @@ impl Program {
             missing,
             written: BTreeSet::new(),
             covered,
+            named,
             kinds: BTreeSet::new(),
             extensions: BTreeSet::new(),
             has_python: false,
@@ -263,10 +266,12 @@ impl Program {
         batch.ledger.settle();
         // If this fails, the next command does it.
         drop(batch.ledger.save());
-        lock(&self.tracker.recent).extend(batch.ledger.recent_files());
+        let mut unlisted: Vec<String> = batch.ledger.recent_files().collect();
+        unlisted.retain(|name| !batch.named.contains(&batch.root.join(name)));
+        lock(&self.tracker.recent).extend(unlisted.iter().cloned());
 
         let slug = self.slug;
-        let read = name_list(batch.ledger.recent_files().map(|name| format!("`{name}`")));
+        let read = name_list(unlisted.iter().map(|name| format!("`{name}`")));
         let read = read.map(|names| format!(
             "{slug}: files not listed in `sources` were read while the worker ran: {names}; only this cache tracks them, so add those that results depend on"
         ));

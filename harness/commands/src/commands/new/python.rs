@@ -43,6 +43,7 @@ const SOLVERS: Starter = Starter {
     title: "\"Solvers for the Lasso\"",
     files: &[
         "python-solvers/README.md",
+        "python-solvers/datafiles.py",
         "python-solvers/experiment.py",
         "python-solvers/problem.py",
         "python-solvers/requirements.txt",

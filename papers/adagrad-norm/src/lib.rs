@@ -32,10 +32,8 @@ pub static PAPER: Paper = Paper {
         // An objective whose infimum is at infinity.
         Runner::of::<noisy::InfimumAtInfinityRun>("tail"),
         Runner::with_setup::<adaptation::TunedSgd, adaptation::Adaptation>("adaptation"),
-        Runner::of::<noisy::ScaleInvariance>("scaling"),
         Runner::with_setup::<quadratics::RegressionSetup, quadratics::Regression>("regression"),
         Runner::with_setup::<published::GaussianMatrix, published::PaperRegression>("published"),
-        Runner::of::<quadratics::AxisAlignment>("axes"),
         Runner::with_setup::<digits::DigitsSplit, digits::Digits>("digits"),
         Runner::of::<mnist::Mnist>("mnist"),
     ],

@@ -2,12 +2,11 @@
 
 use harness_cell::ranges::{BoundedInt, NonNegative, Positive};
 use harness_cell::{AxisError, CellContext, CellResult, Experiment, Outcome};
-use harness_numerics::kernels::norm;
 use libm::exp2;
 use rand_chacha::ChaCha8Rng;
 use serde::Deserialize;
 
-use crate::landscapes::{Ripple, Robust, Tail, multiply};
+use crate::landscapes::{Ripple, Robust, Tail};
 use crate::methods::{Descent, Facts, Method, Run};
 
 /// Rejects methods that an experiment cannot run.
@@ -217,52 +216,5 @@ impl Experiment for InfimumAtInfinityRun {
         cell.scalars(&bound_fractions(facts, &run))?;
         let bound = facts.batch_bound(step_size, start);
         record(cell, &run, |steps| [("bound", bound / (2.0 * steps - 1.0))])
-    }
-}
-
-/// A check that scaling the gradients and b₀ by the same factor leaves the iterates unchanged.
-#[derive(Debug, Deserialize)]
-#[serde(deny_unknown_fields, rename_all = "kebab-case")]
-pub(crate) struct ScaleInvariance {
-    method: Method,
-    step_size: Positive,
-    /// b₀, the square root of the initial accumulator.
-    start: Positive,
-    noise: NonNegative,
-    /// Whether b₀ is multiplied too.
-    together: bool,
-}
-
-impl ScaleInvariance {
-    /// Returns x after 100 steps, with the objective and its noise multiplied by `factor`.
-    fn final_point(&self, ripple: &Ripple, factor: f64, rng: &ChaCha8Rng) -> Vec<f64> {
-        let start = *self.start * if self.together { factor } else { 1.0 };
-        let descent = Descent::new(self.method, *self.step_size, start);
-        let mut scaled = ripple.clone();
-        multiply(&mut scaled.weights, factor);
-        let mut problem = scaled.noisy(factor * *self.noise, rng.clone());
-        Run::new(&mut problem, descent, 0.0, 100).point
-    }
-}
-
-impl Experiment for ScaleInvariance {
-    fn validate(&self) -> Result<(), AxisError> {
-        reject_methods(self.method, &[Method::Unit])
-    }
-
-    fn run(&self, cell: &CellContext<'_>) -> CellResult {
-        let ripple = Ripple::draw(&mut cell.stream("instance")?);
-        let rng = cell.stream("noise")?;
-
-        let reference = self.final_point(&ripple, 1.0, &rng);
-        let gap = |factor: f64| {
-            let pairs = reference
-                .iter()
-                .zip(self.final_point(&ripple, factor, &rng));
-            pairs.fold(0.0, |max: f64, (x, y)| max.max((x - y).abs())) / norm(&reference)
-        };
-        // Scaling by a power of two causes no rounding error.
-        cell.scalars(&[("gap", gap(1e-3).max(gap(1e4))), ("exact-gap", gap(1024.0))])?;
-        Ok(Outcome::Done)
     }
 }

@@ -1,4 +1,4 @@
-//! Linear regression and quadratics, with their experiments.
+//! Linear regression, and the steps that it takes to reach a tolerance.
 
 #![expect(
     clippy::inline_always,
@@ -10,13 +10,11 @@ use harness_cell::{
     AxisError, CellContext, CellError, CellResult, Experiment, Outcome, Setup, Shared,
 };
 use harness_numerics::kernels::inlined::{axpy, dot, matrix_vector};
-use harness_numerics::kernels::squared_norm;
 use harness_numerics::normal::normal_vector;
 use harness_numerics::products::{View, add_product};
-use harness_numerics::random::{select_front, unit};
+use harness_numerics::random::select_front;
 use harness_numerics::spectrum::symmetric_eigenvalues;
-use libm::{exp2, pow};
-use rand::Rng;
+use libm::exp2;
 use rand_chacha::ChaCha8Rng;
 use serde::Deserialize;
 
@@ -43,75 +41,6 @@ impl Problem for Diagonal {
         for ((g, x), eigenvalue) in gradient.iter_mut().zip(point).zip(&self.eigenvalues) {
             *g = eigenvalue * x;
         }
-        let square = dot(gradient, gradient);
-        Seen {
-            square,
-            exact: Some([0.5 * dot(gradient, point), square]),
-        }
-    }
-}
-
-/// xᵀHx/2 with exact gradients.
-#[derive(Clone, Debug)]
-pub struct Dense {
-    /// The Hessian H, row-major.
-    pub matrix: Vec<f64>,
-    /// The initial point x₀.
-    pub start: Vec<f64>,
-}
-
-impl Dense {
-    /// Draws a diagonal H and a standard normal x₀. The eigenvalues are log-uniform on [10⁻³, 1] and
-    /// include both ends.
-    pub fn draw(dimension: usize, rng: &mut impl Rng) -> Self {
-        let mut matrix = vec![0.0; dimension * dimension];
-        for index in 0..dimension {
-            let exponent = match index {
-                0 => -3.0,
-                1 => 0.0,
-                _ => -3.0 * unit(rng),
-            };
-            matrix[index * (dimension + 1)] = pow(10.0, exponent);
-        }
-        Self {
-            matrix,
-            start: normal_vector(rng, 1.0, dimension),
-        }
-    }
-
-    /// Applies a uniformly random rotation to H and x₀, as a product of Householder reflections of
-    /// the last 2, 3, …, d coordinates (Stewart 1980).
-    #[must_use]
-    pub fn rotated(mut self, rng: &mut impl Rng) -> Self {
-        let dimension = self.start.len();
-        for first in (0..dimension - 1).rev() {
-            let mut normal = vec![0.0; first];
-            normal.extend(normal_vector(rng, 1.0, dimension - first));
-            let scale = 2.0 / squared_norm(&normal);
-            axpy(-scale * dot(&self.start, &normal), &normal, &mut self.start);
-
-            // (1 − svvᵀ)H(1 − svvᵀ) = H − vwᵀ − wvᵀ with w = s(Hv − (s/2)(vᵀHv)v).
-            let mut other = vec![0.0; dimension];
-            matrix_vector(&self.matrix, &normal, &mut other);
-            axpy(-0.5 * scale * dot(&normal, &other), &normal, &mut other);
-            multiply(&mut other, scale);
-            for (index, row) in self.matrix.chunks_exact_mut(dimension).enumerate() {
-                axpy(-normal[index], &other, row);
-                axpy(-other[index], &normal, row);
-            }
-        }
-        self
-    }
-}
-
-impl Problem for Dense {
-    fn start(&self) -> Vec<f64> {
-        self.start.clone()
-    }
-
-    #[inline(always)]
-    fn sample(&mut self, _step: u64, point: &[f64], gradient: &mut [f64]) -> Seen {
-        matrix_vector(&self.matrix, point, gradient);
         let square = dot(gradient, gradient);
         Seen {
             square,
@@ -370,44 +299,6 @@ impl Experiment for Regression {
             ("flow", 2.0 * step_size * (root - start) / decrease),
         ])?;
         cell.scalars(&bound_fractions(facts, &run))?;
-        Ok(Outcome::Done)
-    }
-}
-
-/// An ill-conditioned quadratic, axis-aligned or rotated, solved with the best of seven η.
-#[derive(Debug, Deserialize)]
-#[serde(deny_unknown_fields, rename_all = "kebab-case")]
-pub(crate) struct AxisAlignment {
-    method: Method,
-    rotated: bool,
-    dimension: BoundedInt<3, 2000>,
-}
-
-impl Experiment for AxisAlignment {
-    fn validate(&self) -> Result<(), AxisError> {
-        // With b₀ = 10⁻⁶, a first step of η/b₀ diverges for every η that is tried.
-        let unsuitable = [
-            Method::Unit,
-            Method::Late,
-            Method::Constant,
-            Method::Decaying,
-        ];
-        reject_methods(self.method, &unsuitable)
-    }
-
-    fn run(&self, cell: &CellContext<'_>) -> CellResult {
-        let mut problem = Dense::draw(self.dimension.size(), &mut cell.stream("instance")?);
-        if self.rotated {
-            problem = problem.rotated(&mut cell.stream("noise")?);
-        }
-
-        let mut best = f64::INFINITY;
-        for exponent in [0.0, 0.5, 1.0, 1.5, 2.0, -0.5, -1.0] {
-            let descent = Descent::new(self.method, pow(10.0, exponent), 1e-6);
-            let run = Run::new(&mut problem, descent, 1e-10, best.min(1e5) as u64);
-            best = best.min(run.steps);
-        }
-        cell.scalar("steps", best)?;
         Ok(Outcome::Done)
     }
 }

@@ -7,11 +7,10 @@ use adagrad_norm::PAPER;
 use adagrad_norm::digits::squares_of_units;
 use adagrad_norm::landscapes::{Ripple, Robust, Tail};
 use adagrad_norm::methods::{Descent, Facts, Method, Problem, Run};
-use adagrad_norm::quadratics::{Dense, Diagonal, MiniBatch};
+use adagrad_norm::quadratics::{Diagonal, MiniBatch};
 use harness_numerics::kernels::{axpy, dot, squared_norm};
 use harness_numerics::normal::normal_vector;
 use harness_numerics::random::select_front;
-use harness_numerics::spectrum::symmetric_eigenvalues;
 use harness_testkit::one::refuses_nonsense;
 use kit_nets::{Activation, Network};
 use kit_optimisers::AdaGradNorm;
@@ -42,7 +41,6 @@ fn nonsense_is_refused_by_name() {
             ("rows", &[0.0, 9.0, 1e7]),
             ("unknowns", &[9.0, 1e6]),
             ("tolerance", &[-1e-3, 1.1]),
-            ("dimension", &[2.0, 1e4]),
             ("hidden", &[0.0, 1e6]),
             ("batch", &[0.0, 1401.0]),
             ("epochs", &[0.0, 1.5]),
@@ -312,21 +310,28 @@ fn by_coordinate_the_path_forgets_the_curvature() {
 }
 
 #[test]
-fn a_rotation_keeps_spectrum_and_value() {
-    let straight = Dense::draw(7, &mut seeded_rng(8));
-    let rotated = straight.clone().rotated(&mut seeded_rng(9));
-    let spectrum = |problem: &Dense| symmetric_eigenvalues(&problem.matrix, 7).expect("finite");
-    for (own, expected) in spectrum(&rotated).iter().zip(spectrum(&straight)) {
-        near(*own, expected, 1e-6);
-    }
-    near(spectrum(&straight)[0], 1e-3, 1e-6);
-    let value = |mut problem: Dense| {
-        let start = problem.start();
-        let seen = problem.sample(0, &start, &mut [0.0; 7]);
-        seen.exact.expect("evaluated")[0]
+fn scaling_the_objective_and_the_accumulator_keeps_the_iterates() {
+    let end = |factor: f64| {
+        let mut problem = diagonal();
+        problem.eigenvalues.iter_mut().for_each(|h| *h *= factor);
+        let descent = Descent::new(Method::Norm, 0.5, 0.1 * factor);
+        Run::new(&mut problem, descent, 0.0, 20).point
     };
-    assert!(rotated.matrix[1].abs() > 1e-3, "still along the axes");
-    near(value(rotated), value(straight), 1e-12);
+    harness_testkit::near(&end(1e4), &end(1.0), 1e-12);
+}
+
+#[test]
+fn exact_gradients_keep_within_their_bounds() {
+    let facts = Facts {
+        gap: 6.25,
+        smoothness: 4.0,
+    };
+    for (step_size, start) in [(0.1, 1.0), (1.0, 0.001), (10.0, 0.1)] {
+        let descent = Descent::new(Method::Norm, step_size, start);
+        let run = Run::new(&mut diagonal(), descent, 0.0, 1023);
+        assert!(run.sum() <= facts.batch_bound(step_size, start));
+        assert!(run.peak <= facts.gap + facts.rise(step_size, start));
+    }
 }
 
 #[test]

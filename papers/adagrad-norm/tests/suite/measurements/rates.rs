@@ -106,6 +106,7 @@ fn rippled_valleys_record_the_exact_gradient_of_a_noisy_run() {
             trace.assert_matches(&metrics);
             metrics.assert("mean-gradient", trace.mean_gradient());
             metrics.assert("mean-share", trace.mean_gradient() / bound(255.0));
+            assert!(trace.mean_gradient() < bound(255.0));
             metrics.assert("level-share", mean(&trace.blocks[7]) / predicted);
             metrics.assert("root-growth", trace.root_after(255) / trace.root_after(127));
             metrics.assert_at(7, "law", predicted);

@@ -207,81 +207,6 @@ impl Experiment for StepSizeAdaptation {
     }
 }
 
-/// A check that an exact natural gradient step never lowers the expected utility.
-#[derive(Debug, Deserialize)]
-#[serde(deny_unknown_fields, rename_all = "kebab-case")]
-pub(crate) struct MonotoneAscent {
-    /// The number of random utilities and distributions.
-    draws: BoundedInt<1, 1_000_000>,
-    /// The product εJ for steps θ + ε ∇̃J along the natural gradient of the expected utility J.
-    reach: Positive,
-}
-
-impl Experiment for MonotoneAscent {
-    fn run(&self, cell: &CellContext<'_>) -> CellResult {
-        let rng = &mut cell.stream("search")?;
-        let mut min_growth = f64::INFINITY;
-        for _ in 0..*self.draws {
-            let mut theta = [[0.0; 3]; 3];
-            for row in &mut theta {
-                let parts = [0.0; 3].map(|_: f64| unit(rng) + 1e-3);
-                *row = parts.map(|part| part / parts.iter().sum::<f64>());
-            }
-            let utilities = [0.0; 27].map(|_: f64| pow(unit(rng), 8.0));
-
-            let before = expected_utility(&theta, &utilities);
-            let next = natural_gradient_step(&theta, &utilities, *self.reach / before);
-            min_growth = min_growth.min(expected_utility(&next, &utilities) / before);
-        }
-
-        cell.scalar("least-growth", min_growth)?;
-        Ok(Outcome::Done)
-    }
-}
-
-/// The probabilities of three variables with three categories, which make 27 architectures.
-type SmallDistribution = [[f64; 3]; 3];
-
-/// Returns the categories that architecture c chooses.
-fn choices(c: usize) -> [usize; 3] {
-    [c / 9, c / 3 % 3, c % 3]
-}
-
-fn probability(theta: &SmallDistribution, c: usize) -> f64 {
-    theta
-        .iter()
-        .zip(choices(c))
-        .map(|(row, category)| row[category])
-        .product()
-}
-
-fn expected_utility(theta: &SmallDistribution, utilities: &[f64]) -> f64 {
-    utilities
-        .iter()
-        .enumerate()
-        .map(|(c, u)| u * probability(theta, c))
-        .sum()
-}
-
-/// Returns θ + ε Σ u(c) p(c) (onehot(c) − θ), summed over all architectures c.
-fn natural_gradient_step(
-    theta: &SmallDistribution,
-    utilities: &[f64],
-    epsilon: f64,
-) -> SmallDistribution {
-    let mut next = *theta;
-    for (c, utility) in utilities.iter().enumerate() {
-        let weight = epsilon * utility * probability(theta, c);
-        for ((row, old), category) in next.iter_mut().zip(theta).zip(choices(c)) {
-            for (index, (new, old)) in row.iter_mut().zip(old).enumerate() {
-                let feature = f64::from(u8::from(index == category));
-                *new += weight * (feature - old);
-            }
-        }
-    }
-    next
-}
-
 /// The test error of a network on the selected blocks.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
@@ -368,26 +293,4 @@ fn best_mask(candidates: impl Iterator<Item = (f64, Vec<f64>)>) -> Vec<f64> {
         .min_by(|a, b| nan_last(&a.0, &b.0))
         .map(|(_, mask)| mask)
         .unwrap_or_default()
-}
-
-/// The probabilities of the blocks during a search.
-#[derive(Debug, Deserialize)]
-#[serde(deny_unknown_fields, rename_all = "kebab-case")]
-pub(crate) struct BlockProbabilities {}
-
-impl Experiment for BlockProbabilities {
-    fn run(&self, cell: &CellContext<'_>) -> CellResult {
-        let examples = &*cell.shared::<DistractedDigits>()?;
-        let rng = &mut cell.stream("training")?;
-        let mean = |values: &[f64]| values.iter().sum::<f64>() / values.len() as f64;
-        let mut search = OneShot::new(examples, rng);
-        cell.run_steps(
-            &mut search,
-            |search| search.step(rng),
-            |search, _| {
-                let (own, others) = search.probabilities().split_at(examples.own_blocks);
-                [("own-on", mean(own)), ("distractors-on", mean(others))]
-            },
-        )
-    }
 }

@@ -13,9 +13,7 @@ pub mod toy;
 
 use harness_cell::{Paper, Runner};
 
-use crate::experiments::{
-    BlockProbabilities, BlockSelection, MonotoneAscent, StepSizeAdaptation, ToySearch,
-};
+use crate::experiments::{BlockSelection, StepSizeAdaptation, ToySearch};
 use crate::images::DistractedDigits;
 
 /// The paper's manifest and experiments.
@@ -30,9 +28,7 @@ pub static PAPER: Paper = Paper {
         Runner::of::<figure_1::Figure1>("figure-1"),
         Runner::of::<ToySearch>("solve"),
         Runner::of::<StepSizeAdaptation>("step-size"),
-        Runner::of::<MonotoneAscent>("ascent"),
         Runner::with_setup::<DistractedDigits, BlockSelection>("choose"),
-        Runner::with_setup::<DistractedDigits, BlockProbabilities>("watch"),
     ],
     checks: statistics::CUSTOM_STATISTICS,
 };

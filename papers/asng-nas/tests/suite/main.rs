@@ -198,6 +198,23 @@ fn the_toy_problem_is_as_written_out() {
     assert!(toy.is_solved(&pair));
 }
 
+/// Proposition 2, for two binary variables: a step with εJ = 1 never lowers the expected utility J.
+#[test]
+fn an_exact_natural_gradient_step_never_lowers_the_utility() {
+    let rng = &mut ChaCha8Rng::seed_from_u64(1);
+    for _ in 0..1000 {
+        let [p, q, utilities @ ..] = [(); 6].map(|()| harness_numerics::random::unit(rng));
+        let terms = |p: f64, q: f64| {
+            let probabilities = [p * q, p * (1.0 - q), (1.0 - p) * q, (1.0 - p) * (1.0 - q)];
+            [0, 1, 2, 3].map(|c| probabilities[c] * utilities[c])
+        };
+        let [both, first, second, neither] = terms(p, q);
+        let before = both + first + second + neither;
+        let after = terms((both + first) / before, (both + second) / before);
+        assert!(after.iter().sum::<f64>() >= before);
+    }
+}
+
 #[test]
 fn nonsense_is_refused_by_name() {
     refuses_nonsense(
@@ -216,8 +233,6 @@ fn nonsense_is_refused_by_name() {
             ("batch-steps", &[0.0, 1e10]),
             ("threshold", &[0.0, -1.0]),
             ("steps", &[0.0, -1.0]),
-            ("reach", &[0.0, -1.0]),
-            ("draws", &[0.0, 1e7]),
             ("hidden", &[0.0, 1001.0]),
             ("search-steps", &[0.0, 1e6]),
             ("training-steps", &[0.0, 1e6]),

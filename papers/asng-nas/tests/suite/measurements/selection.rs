@@ -211,25 +211,6 @@ fn random_search_keeps_the_best_of_a_hundred_masks_under_shared_weights() {
 }
 
 #[test]
-fn the_probabilities_of_own_blocks_and_distractors_are_averaged_separately() {
-    let problem = Problem::new("classify", "pixels");
-    let (_, probabilities) = problem.one_shot(true, &mut cells().stream("training"));
-
-    let last = SEARCH_STEPS.into();
-    let metrics = problem.cells.run("watch", &problem.axes, &[last]);
-    metrics.assert_at(
-        last,
-        "own-on",
-        probabilities[..16].iter().sum::<f64>() / 16.0,
-    );
-    metrics.assert_at(
-        last,
-        "distractors-on",
-        probabilities[16..].iter().sum::<f64>() / 32.0,
-    );
-}
-
-#[test]
 fn the_gap_runs_from_all_blocks_to_the_own_blocks() {
     for (error, closed) in [(0.2, 0.75), (0.6, -0.25), (0.06, 1.1)] {
         let runs = [

@@ -173,6 +173,15 @@ fn shared_long_memory_matches_the_naive_fit() {
 }
 
 #[test]
+fn memory_that_all_series_share_changes_neither_bias_nor_variance() {
+    let shared = [("processes", "FI:0.4/FI:0.4/FI:0.4")];
+    let run = harness_testkit::one::run(&PAPER, "rates", &shared);
+    for gap in ["bias-gap", "variance-gap"] {
+        assert!(run.records.scalars[gap] <= 1e-8, "{gap}");
+    }
+}
+
+#[test]
 fn random_short_memories_match_the_naive_fit() {
     assert_cell(["short/short/short", "power-1.5", "one"], &[10, 20]);
 }

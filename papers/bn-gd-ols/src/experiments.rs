@@ -9,15 +9,14 @@ mod figure_4;
 
 use std::f64::consts::LN_10;
 
-use harness_cell::ranges::{BoundedInt, Finite, Fraction, Positive};
+use harness_cell::ranges::{BoundedInt, Fraction, Positive};
 use harness_cell::{AxisError, CellContext, CellError, CellResult, Experiment, Outcome, Runner};
 use harness_numerics::random::unit;
 use libm::{ceil, log, log10, pow};
 use rand::Rng;
 use serde::Deserialize;
 
-use crate::descent::{Normalised, Plain, Run, Step, tuned};
-use crate::identities::Identities;
+use crate::descent::{Normalised, Plain, Run, Step};
 use crate::learning_rates::{Digits, DigitsBaselines};
 use crate::problem::{Problem, contraction, dot};
 use crate::windows;
@@ -32,9 +31,7 @@ pub(crate) static ALL: &[Runner] = &[
     Runner::of::<windows::OutlierSpeedUp>("outlier"),
     Runner::of::<windows::FastRateWindows>("windows").sharing::<windows::Baselines>(),
     Runner::of::<EffectiveRate>("effective"),
-    Runner::of::<RateSweep>("sweep"),
     Runner::of::<Digits>("digits").sharing::<DigitsBaselines>(),
-    Runner::of::<Identities>("identities"),
 ];
 
 /// The optimisation method.
@@ -373,66 +370,6 @@ impl Experiment for EffectiveRate {
             ("kept-growth", (1.0 / effective_over_nominal - 1.0) / growth),
             ("growth", slope.unwrap_or(f64::INFINITY)),
         ])?;
-        Ok(Outcome::Done)
-    }
-}
-
-/// Records the number of steps and the final effective rate for each learning rate.
-#[derive(Debug, Deserialize)]
-#[serde(deny_unknown_fields, rename_all = "kebab-case")]
-struct RateSweep {
-    method: Method,
-    dimension: Dimension,
-    condition: Positive,
-    lowest_exponent: Finite,
-    per_decade: BoundedInt<1, 100>,
-}
-
-impl Experiment for RateSweep {
-    fn validate(&self) -> Result<(), AxisError> {
-        check_condition(self.condition)?;
-        self.method
-            .require_one_of(&[Method::Normalised, Method::Held, Method::Plain])
-    }
-
-    fn run(&self, cell: &CellContext<'_>) -> CellResult {
-        let mut rng = cell.stream("problem")?;
-        let problem = Problem::dense(self.dimension.size(), *self.condition, &mut rng);
-        let omega = problem.omega(1.0);
-        let [_, largest] = problem.projected_ends();
-        let target = 1e-10 * Run::new(Plain::new(&problem, 0.0)).first;
-        let tuned = steps_or_infinite(tuned(&problem, target));
-
-        for &index in cell.checkpoints() {
-            let exponent = *self.lowest_exponent + index as f64 / *self.per_decade as f64;
-            let rate = pow(10.0, exponent);
-            let mut max_steps = ceil(STEP_ALLOWANCE * problem.steps_scale(rate, omega)) as u64;
-            if self.method != Method::Normalised {
-                max_steps = max_steps.min(CONTROL_STEPS);
-            }
-
-            let (steps, effective) = if self.method == Method::Plain {
-                let rate = 2.0 * rate / problem.largest();
-                let mut run = Run::new(Plain::new(&problem, rate));
-                (until(cell, &mut run, target, max_steps)?, rate)
-            } else {
-                let mut run = self.method.normalised(&problem, 1.0, rate);
-                let steps = until(cell, &mut run, target, max_steps)?;
-                let square = run.method.squared_norm();
-                (steps, problem.effective_rate(problem.rate(rate), square))
-            };
-
-            let regime = rate.min(1.0).min(omega / rate);
-            let values = [
-                ("rate", rate),
-                ("steps", steps_or_infinite(steps)),
-                ("steps-law", tuned / regime),
-                ("steps-tuned", tuned),
-                ("effective-rate", 0.5 * largest * effective),
-                ("effective-law", regime),
-            ];
-            cell.at(index, &values)?;
-        }
         Ok(Outcome::Done)
     }
 }

@@ -4,7 +4,6 @@
 pub mod descent;
 pub mod digits;
 mod experiments;
-mod identities;
 mod learning_rates;
 pub mod problem;
 mod softmax;

@@ -2,7 +2,7 @@
 
 use std::array::from_fn;
 
-use super::lanes::{Lanes, lanes, sum_lanes, sum_of_squares};
+use super::lanes::{Lanes, lanes, sum_lanes};
 use super::run::{Run, Step};
 use crate::problem::Problem;
 
@@ -104,11 +104,6 @@ impl Product {
             scale: 1.0,
             rate,
         }
-    }
-
-    /// Returns |w|².
-    pub fn squared_norm(&self) -> f64 {
-        sum_of_squares(&self.weights)
     }
 }
 

@@ -64,6 +64,26 @@ fn the_reference_problem_has_its_printed_numbers() {
 }
 
 #[test]
+fn the_weights_grow_and_their_scale_only_rescales_the_learning_rate() {
+    let problem = reference(10, 100.0);
+    let rate = problem.rate(1.0);
+    let mut one = Normalised::new(&problem, 1.0, rate, 1.0);
+    let mut scaled = Normalised::new(&problem.start_times(8.0), 1.0, 64.0 * rate, 1.0);
+    for _ in 0..100 {
+        let before = one.squared_norm();
+        near(scaled.step(), one.step(), 1e-12);
+        assert!(one.squared_norm() >= before);
+    }
+}
+
+#[test]
+fn plain_descent_contracts_as_its_condition_number_predicts() {
+    let mut plain = Plain::new(&reference(10, 100.0), 2.0 / 101.0);
+    let excess: Vec<f64> = (0..1000).map(|_| plain.step()).collect();
+    near((excess[999] / excess[998]).sqrt(), 99.0 / 101.0, 1e-6);
+}
+
+#[test]
 fn the_larger_reference_problem_has_its_window() {
     let problem = reference(50, 100.0);
     near(problem.omega(1.0), 87.693_610_89, 1e-9);

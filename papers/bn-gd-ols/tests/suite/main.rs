@@ -41,15 +41,11 @@ fn nonsense_is_refused_by_name() {
         ("windows", "per-decade", &["0", "101"]),
         ("effective", "method", &["plain"]),
         ("effective", "small-rate", &["0", "-1"]),
-        ("sweep", "method", &["product"]),
-        ("sweep", "per-decade", &["0"]),
         ("digits", "method", &["product"]),
         ("digits", "hidden", &["0", "1e6"]),
         ("digits", "samples", &["49", "1798"]),
         ("digits", "steps", &["0"]),
         ("digits", "per-half-decade", &["0", "1.5"]),
-        ("identities", "scaling-power", &["0"]),
-        ("identities", "projected", &["1"]),
     ];
     let manifest = parse("paper.toml", PAPER.manifest).expect("a valid manifest");
     for (experiment, axis, values) in cases {

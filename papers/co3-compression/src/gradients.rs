@@ -170,51 +170,6 @@ impl Experiment for DistributionFit {
     }
 }
 
-/// Compares the tail frequencies of the entries with those of fitted distributions. One step is a
-/// tenth of a standard deviation.
-#[derive(Debug, Deserialize)]
-#[serde(deny_unknown_fields)]
-pub(crate) struct TailFrequencies {}
-
-impl Experiment for TailFrequencies {
-    fn run(&self, cell: &CellContext<'_>) -> CellResult {
-        const FAMILIES: [Family; 3] = [Family::Gennorm, Family::Laplace, Family::Normal];
-        let matrices = cell.shared::<GradientSamples>()?;
-        let fitted: Vec<_> = matrices
-            .iter()
-            .map(|entries| standardised(entries))
-            .map(|entries| (FAMILIES.map(|family| family.fit(&entries)), entries))
-            .collect();
-
-        for &step in cell.checkpoints() {
-            let size = step as f64 / 10.0;
-            let mut fractions = [0.0; 4];
-            for (distributions, entries) in &fitted {
-                let larger = entries.iter().filter(|x| x.abs() > size).count();
-                fractions[0] += larger as f64 / entries.len() as f64;
-                for (fraction, distribution) in fractions[1..].iter_mut().zip(distributions) {
-                    *fraction += distribution
-                        .map_or(f64::NAN, |distribution| 1.0 - distribution.up_to(size)[0]);
-                }
-            }
-
-            let [fraction, gennorm, laplace, normal] =
-                fractions.map(|sum| sum / fitted.len() as f64);
-            cell.at(
-                step,
-                &[
-                    ("size", size),
-                    ("share", fraction),
-                    ("gennorm", gennorm),
-                    ("laplace", laplace),
-                    ("normal", normal),
-                ],
-            )?;
-        }
-        Ok(Outcome::Done)
-    }
-}
-
 /// Measures the cost of designing the scale and code for a fitted distribution rather than for the
 /// actual entries.
 #[derive(Debug, Deserialize)]
@@ -345,34 +300,6 @@ impl Experiment for QuantiserErrors {
         });
 
         cell.scalars(&[("error", error), ("length", length)])?;
-        Ok(Outcome::Done)
-    }
-}
-
-/// Traces the trade-off between error and code length. Each step is another scale, or one more pair
-/// of levels.
-#[derive(Debug, Deserialize)]
-#[serde(deny_unknown_fields, rename_all = "kebab-case")]
-pub(crate) struct ErrorLengthTradeOff {
-    quantiser: Quantiser,
-    steps: BoundedInt<1, 32>,
-}
-
-impl Experiment for ErrorLengthTradeOff {
-    fn run(&self, cell: &CellContext<'_>) -> CellResult {
-        let matrices = cell.shared::<GradientSamples>()?;
-        for &step in cell.checkpoints() {
-            let factor = exp2(0.5 * (step as f64 - 0.5 * self.steps.get() as f64));
-            let [error, length] = geometric_mean(&matrices, |entries| {
-                let scale = factor * scale(&Family::Gennorm.fit(entries)?);
-                match self.quantiser {
-                    Quantiser::Co3 => Some(four_bits(entries, scale)),
-                    Quantiser::Multiples => Some(uniform(entries, 1.0 / scale)),
-                    Quantiser::LloydMax => lloyd_max(entries, step as usize),
-                }
-            });
-            cell.at(step, &[("error", error), ("length", length)])?;
-        }
         Ok(Outcome::Done)
     }
 }

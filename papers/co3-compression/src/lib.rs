@@ -5,17 +5,12 @@ pub mod co3;
 mod gradients;
 pub mod laws;
 pub mod quantise;
-mod rate;
 pub mod sketch;
 mod training;
 
 use harness_cell::{Paper, Runner};
 
-use crate::gradients::{
-    DesignMismatch, DistributionFit, ErrorLengthTradeOff, GradientSamples, QuantiserErrors,
-    TailFrequencies,
-};
-use crate::rate::{ConvergenceRate, Quadratic};
+use crate::gradients::{DesignMismatch, DistributionFit, GradientSamples, QuantiserErrors};
 use crate::training::{DigitsSetup, FederatedTraining};
 
 /// The paper's manifest and experiments.
@@ -25,12 +20,9 @@ pub static PAPER: Paper = Paper {
     experiments: &[
         // Which distribution fits the gradient entries best.
         Runner::with_setup::<GradientSamples, DistributionFit>("laws"),
-        Runner::with_setup::<GradientSamples, TailFrequencies>("tails"),
         Runner::with_setup::<GradientSamples, DesignMismatch>("design"),
         Runner::with_setup::<GradientSamples, QuantiserErrors>("quantisers"),
-        Runner::with_setup::<GradientSamples, ErrorLengthTradeOff>("trade-off"),
         Runner::with_setup::<DigitsSetup, FederatedTraining>("training"),
-        Runner::with_setup::<Quadratic, ConvergenceRate>("rate"),
     ],
     checks: &[],
 };

@@ -6,7 +6,7 @@ use co3_compression::laws::Family;
 use harness_numerics::kernels::norm;
 use harness_numerics::random::unit;
 use harness_testkit::near;
-use libm::{erfc, exp, log, pow, tgamma};
+use libm::{log, pow, tgamma};
 
 use super::gradients::{AXES, MATRICES, geometric_means, sample};
 use super::{cells, mean};
@@ -132,26 +132,4 @@ fn the_control_replaces_the_entries_with_draws_from_another_family() {
 
     let axes = format!("{AXES} law=gennorm drawn-from=laplace");
     cells.run("laws", &axes, &[]).assert("distance", expected);
-}
-
-#[test]
-fn tail_frequencies_count_both_signs() {
-    let (mut observed, mut fitted) = (Vec::new(), Vec::new());
-    for entries in MATRICES.iter().map(|entries| standardised(entries)) {
-        let inside = entries.iter().filter(|x| (-1.7..=1.7).contains(*x)).count();
-        observed.push(1.0 - inside as f64 / entries.len() as f64);
-        fitted.push(
-            1.0 - Family::Gennorm
-                .fit(&entries)
-                .expect("they differ")
-                .up_to(1.7)[0],
-        );
-    }
-
-    let metrics = cells().run("tails", &format!("{AXES} steps=17"), &[17]);
-    metrics.assert_at(17, "size", 1.7);
-    metrics.assert_at(17, "share", mean(&observed));
-    metrics.assert_at(17, "gennorm", mean(&fitted));
-    metrics.assert_at(17, "laplace", exp(-1.7 * SQRT_2));
-    metrics.assert_at(17, "normal", erfc(1.7 / SQRT_2));
 }

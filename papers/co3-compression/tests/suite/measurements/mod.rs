@@ -6,7 +6,6 @@ mod channels;
 mod fits;
 mod gradients;
 mod quantisers;
-mod rate;
 mod training;
 
 use co3_compression::PAPER;

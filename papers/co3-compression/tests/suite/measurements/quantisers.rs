@@ -132,22 +132,3 @@ fn each_quantiser_reports_its_relative_error_and_its_bits() {
         [best_error(x, s, &levels), 4.0]
     });
 }
-
-#[test]
-fn the_trade_off_varies_the_scale_or_the_number_of_levels() {
-    let cells = cells();
-    for quantiser in ["co3", "multiples", "lloyd-max"] {
-        let axes = format!("{AXES} quantiser={quantiser} steps=6");
-        let metrics = cells.run("trade-off", &axes, &[1, 3, 6]);
-
-        for (step, factor) in [(1, 0.5), (3, 1.0), (6, 8_f64.sqrt())] {
-            let [error, length] = geometric_means(&MATRICES, |x| match quantiser {
-                "co3" => Message::new(x, factor * fitted_scale(x), &FLOATS).error_and_length(),
-                "multiples" => Message::uniform(x, factor * fitted_scale(x)).error_and_length(),
-                _ => lloyd_max(x, 2 * step as usize),
-            });
-            metrics.assert_at(step, "error", error);
-            metrics.assert_at(step, "length", length);
-        }
-    }
-}

@@ -14,9 +14,7 @@ use serde::Deserialize;
 
 use crate::exact_admm;
 use crate::growing;
-use crate::layer::{
-    Layer, Problem, State, grid, grid_search, output, size as l1_norm, states, tuned_ladmm,
-};
+use crate::layer::{Layer, Problem, State, grid, output, size as l1_norm, states, tuned_ladmm};
 use crate::script;
 use crate::simplex::optimum;
 use crate::training::{Family, Loss, train};
@@ -30,12 +28,6 @@ const BATCH: usize = 16;
 /// The maximum [curvature](Problem::curvature) λ of a repeated matched layer. Convergence is known
 /// for λ < 4/3.
 const MAX_CURVATURE: f64 = 1.3;
-
-/// The iteration limit when counting iterations to a given accuracy.
-const MAX_ITERATIONS: usize = 10_000;
-
-/// The relative excess at which a warm start is compared with a start from 0.
-const TARGET_EXCESS: f64 = 0.01;
 
 /// The solver or trained network that supplies the layers.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
@@ -59,8 +51,6 @@ enum Method {
     ReleasedScript,
     /// Like `Free`, with half as many layers.
     HalfDepth,
-    /// Like `HalfDepth`, with twice as many training steps.
-    HalfDepthLonger,
 }
 
 impl Method {
@@ -92,9 +82,7 @@ impl Method {
             Self::FixedMatrices => (Family::FixedMatrices, Loss::Objective, 0.02),
             Self::FixedThresholds => (Family::FixedThresholds, Loss::Objective, 0.01),
             Self::ReleasedLoss => (Family::FixedThresholds, Loss::Released, 0.01),
-            Self::Free | Self::HalfDepth | Self::HalfDepthLonger => {
-                (Family::Free, Loss::Objective, 0.01)
-            }
+            Self::Free | Self::HalfDepth => (Family::Free, Loss::Objective, 0.01),
         };
         train(problem, start, depth, (family, loss), step_size, batches)
     }
@@ -173,7 +161,6 @@ impl Shared for SparseSetup {
         let steps = self.training_steps.size();
         let (depth, steps) = match self.method {
             Method::HalfDepth => (full_depth / 2, steps),
-            Method::HalfDepthLonger => (full_depth / 2, 2 * steps),
             _ => (full_depth, steps),
         };
 
@@ -250,17 +237,6 @@ impl<'a> ProblemBatch<'a> {
     /// Returns the state after applying `layers`.
     fn state_after<'l>(&self, layers: impl IntoIterator<Item = &'l Layer<f32>>) -> State<f32> {
         output(self.problem, &self.x, layers)
-    }
-
-    /// Returns how often `layer` must be repeated to reach the given excess.
-    fn iterations(&self, mut state: State<f32>, layer: &Layer<f32>, excess: f64) -> f64 {
-        for count in 0..MAX_ITERATIONS {
-            if self.excess(&state) <= excess {
-                return count as f64;
-            }
-            state.step(self.problem, &self.x, layer);
-        }
-        f64::INFINITY
     }
 }
 
@@ -372,66 +348,6 @@ impl Experiment for ContinuedIteration {
         let predicted = sample.excess(&ladmm) * layers.len() as f64 / extra_steps as f64;
         let over_predicted = sample.excess(&state) / predicted;
         cell.scalars(&[("over-law", over_predicted), ("curvature", curvature)])?;
-        Ok(Outcome::Done)
-    }
-}
-
-/// Measures how many LADMM iterations a network saves.
-#[derive(Debug, Deserialize)]
-#[serde(deny_unknown_fields, rename_all = "kebab-case")]
-pub(crate) struct WarmStart {
-    method: Method,
-    few_problems: BoundedInt<1, 100_000>,
-    /// Whether the target is the network's own excess rather than 1 %.
-    #[serde(default)]
-    to_own_excess: bool,
-}
-
-impl Experiment for WarmStart {
-    fn validate(&self) -> Result<(), AxisError> {
-        self.method.check_layers()
-    }
-
-    fn run(&self, cell: &CellContext<'_>) -> CellResult {
-        let network = cell.shared::<SparseSetup>()?;
-        let problem = &network.problem;
-        let count = self.few_problems.size();
-        let tuning = ProblemBatch::new(problem, draw_problems(cell, problem, "long-run", count)?);
-        let sample = ProblemBatch::new(problem, draw_problems(cell, problem, "onward", count)?);
-
-        let parameters = grid_search(grid(-1.0, 2.5, &[0.75]), |parameters| {
-            tuning.iterations(
-                tuning.state_after([]),
-                &Layer::ladmm(problem, parameters),
-                TARGET_EXCESS,
-            )
-        });
-        let ladmm = Layer::ladmm(problem, parameters);
-
-        let cold = State::new(problem, &sample.x);
-        let warm = sample.state_after(&network.layers);
-        let network_excess = sample.excess(&warm);
-        let excess = if self.to_own_excess {
-            network_excess
-        } else {
-            TARGET_EXCESS
-        };
-        let layers = network.layers.len() as f64;
-        let to_match = sample.iterations(cold.clone(), &ladmm, network_excess);
-        let from_scratch = sample.iterations(cold, &ladmm, excess);
-        let with_warm_start = layers + sample.iterations(warm, &ladmm, excess);
-
-        // LADMM needs `as-good` iterations to match the network. It reaches the target in `alone`
-        // iterations from 0, and in `after` from the network's output, counting the layers.
-        cell.scalars(&[
-            ("layers", layers),
-            ("as-good", to_match),
-            ("alone", from_scratch),
-            ("after", with_warm_start),
-            ("share", with_warm_start / from_scratch),
-            // A layer costs two matrix products, and its backward pass three more.
-            ("break-even", 2.5 * layers / (to_match - layers)),
-        ])?;
         Ok(Outcome::Done)
     }
 }

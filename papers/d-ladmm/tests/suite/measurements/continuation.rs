@@ -3,40 +3,8 @@
 use d_ladmm::layer::Layer;
 use d_ladmm::training::{Family, Loss};
 
-use super::solvers::{output, tune};
-use super::sparse::{FEW_PROBLEMS, FOREIGN, LIKE_TRAINING, STEPS, Task};
-
-#[test]
-fn a_warm_start_pays_for_its_layers() {
-    for replicate in 0..4 {
-        let task = Task::new(replicate, 8);
-        let [tuning, x] = ["long-run", "onward"].map(|name| task.sample(name, FEW_PROBLEMS));
-        let ladmm = tune(-2..=5, &[0.75], &|candidate| {
-            task.cost(&tuning, &[], candidate, 0.01)
-        });
-
-        let network = task.free(4, STEPS);
-        let excess = task.excess(&x, &output(&task.problem, &x, &network));
-        let as_good = task.cost(&x, &[], ladmm, excess);
-        let (alone, after) = (
-            task.cost(&x, &[], ladmm, 0.01),
-            task.cost(&x, &network, ladmm, 0.01),
-        );
-        assert!(excess > 0.01 && alone.is_finite());
-
-        let axes = format!("method=free layers=4 few-problems={FEW_PROBLEMS}");
-        let metrics = task.run("restart", &axes, &[]);
-        metrics.assert("layers", 4.0);
-        metrics.assert("as-good", as_good);
-        metrics.assert("alone", alone);
-        metrics.assert("after", after);
-        metrics.assert("share", after / alone);
-        // Training costs five matrix products per layer, and each saved iteration two.
-        metrics.assert("break-even", 5.0 * 4.0 / (2.0 * (as_good - 4.0)));
-        task.run("restart", &format!("{axes} to-own-excess=true"), &[])
-            .assert("share", 4.0 / as_good);
-    }
-}
+use super::solvers::output;
+use super::sparse::{FOREIGN, LIKE_TRAINING, STEPS, Task};
 
 #[test]
 fn continuing_a_network_equals_a_longer_network() {

@@ -14,7 +14,6 @@ use super::solvers::{l1_norm, misfit, objective, output, train_as_script, tune, 
 
 const ROWS: usize = 5;
 const PROBLEMS: usize = 9;
-pub(super) const FEW_PROBLEMS: usize = 6;
 pub(super) const STEPS: usize = 3;
 
 /// The probability and the standard deviation of a non-zero entry.
@@ -128,26 +127,6 @@ impl Task {
         (objective(&self.problem, &state.z, x) - self.optimum(x)) / self.optimum(x)
     }
 
-    /// Counts the layers of `network` and the iterations of LADMM that then reach the excess.
-    pub(super) fn cost(
-        &self,
-        x: &[f32],
-        network: &[Layer<f32>],
-        ladmm: [f64; 2],
-        excess: f64,
-    ) -> f64 {
-        let target = (1.0 + excess) * self.optimum(x);
-        let layer = Layer::ladmm(&self.problem, ladmm);
-        let mut state = output(&self.problem, x, network);
-        for count in network.len()..1000 {
-            if objective(&self.problem, &state.z, x) <= target {
-                return count as f64;
-            }
-            state.step(&self.problem, x, &layer);
-        }
-        f64::INFINITY
-    }
-
     /// Compares a method's curves with these states on the test problems.
     fn assert_states(&self, method: &str, depth: usize, states: &[State<f32>]) {
         let metrics = self.run(
@@ -205,7 +184,6 @@ fn each_network_trains_its_own_parameters_on_fresh_problems() {
 
     task.assert_layers("free", 6, &task.free(6, STEPS));
     task.assert_layers("half-depth", 6, &task.free(3, STEPS));
-    task.assert_layers("half-depth-longer", 6, &task.free(3, 2 * STEPS));
     for (method, family, loss, step_size) in [
         ("matched", Family::Matched, Loss::Objective, 0.02),
         (

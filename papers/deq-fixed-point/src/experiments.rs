@@ -10,7 +10,7 @@ use rand::Rng;
 use serde::Deserialize;
 
 use crate::frames::{Frames, Scenes};
-use crate::lanes::{LANES, Lanes, lanes};
+use crate::lanes::{LANES, Lanes};
 use crate::network::Network;
 use crate::solvers::{Rule, Solver};
 use crate::training::{Method, Training};
@@ -264,8 +264,6 @@ enum SceneChange {
     Smooth,
     /// A new scene in every frame.
     Cuts,
-    /// The same scene, except for one cut in the middle.
-    OneCut,
 }
 
 /// The initialisation and budget for each frame after the first.
@@ -276,8 +274,6 @@ enum FrameInitialisation {
     Kept,
     /// Zero, with one evaluation.
     Zero,
-    /// Zero, with T evaluations.
-    Solved,
     /// The previous frame's state, with no evaluation. This repeats the first frame's estimate.
     Copied,
 }
@@ -290,7 +286,6 @@ impl Experiment for VideoWarmStart {
         let trained = cell.shared::<TrainingSetup>()?;
         let rng = &mut cell.stream("videos")?;
         let mut groups = trained.groups(Rule::Plain, self.videos.size(), rng);
-        let cut = cell.last_step().div_ceil(2);
         let drift = self.drift.map_or(DRIFT, |drift| *drift);
 
         let mut total_error = 0.0;
@@ -302,8 +297,7 @@ impl Experiment for VideoWarmStart {
                 match self.scenes {
                     _ if step == 0 => {}
                     SceneChange::Cuts => frames.cut(&trained.scenes, rng),
-                    SceneChange::OneCut if step == cut => frames.cut(&trained.scenes, rng),
-                    _ => frames.drift(&trained.scenes, drift, rng),
+                    SceneChange::Smooth => frames.drift(&trained.scenes, drift, rng),
                 }
 
                 // The reference solves every frame from zero.
@@ -314,7 +308,7 @@ impl Experiment for VideoWarmStart {
                 if self.start == FrameInitialisation::Zero {
                     solver.restart();
                 }
-                if step == 0 || self.start == FrameInitialisation::Solved {
+                if step == 0 {
                     solver.clone_from(&solved);
                 } else if self.start != FrameInitialisation::Copied {
                     trained.evaluate(1, frames, solver);
@@ -332,60 +326,6 @@ impl Experiment for VideoWarmStart {
         }
 
         cell.scalar("over-solved", total_error / total_solved_error)?;
-        Ok(Outcome::Done)
-    }
-}
-
-/// Records an example flow for plotting.
-#[derive(Debug, Deserialize)]
-#[serde(deny_unknown_fields, rename_all = "kebab-case")]
-pub(crate) struct ExampleFlow {
-    shown: PlottedFlow,
-}
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
-#[serde(rename_all = "kebab-case")]
-enum PlottedFlow {
-    TrueFlow,
-    /// The observations, or NaN at untextured pixels.
-    Seen,
-    PosteriorMean,
-    /// The network's estimate after 1, 4 and T evaluations.
-    One,
-    Four,
-    Solved,
-}
-
-impl Experiment for ExampleFlow {
-    fn run(&self, cell: &CellContext<'_>) -> CellResult {
-        let trained = cell.shared::<TrainingSetup>()?;
-        let rng = &mut cell.stream("test")?;
-        let (frames, solver) = &mut trained.groups(Rule::Plain, LANES, rng)[0];
-
-        let mut after = |evaluations| {
-            trained.evaluate(evaluations, frames, solver);
-            trained.flow(solver.solution())
-        };
-        let flow = match self.shown {
-            PlottedFlow::One => after(1),
-            PlottedFlow::Four => after(4),
-            PlottedFlow::Solved => after(trained.solve_evaluations),
-            PlottedFlow::TrueFlow => frames.flow.clone(),
-            PlottedFlow::PosteriorMean => frames.posterior_mean(&trained.scenes),
-            PlottedFlow::Seen => {
-                let pixels = frames.seen.iter().zip(&frames.texture);
-                pixels.map(|(y, m)| lanes(|f| y[f] / m[f])).collect()
-            }
-        };
-
-        // Use the first frame with at least two textured pixels.
-        let frame = (0..LANES)
-            .find(|frame| frames.texture.iter().map(|m| m[*frame]).sum::<f32>() > 1.0)
-            .unwrap_or_default();
-        for &pixel in cell.checkpoints() {
-            let flow = flow[pixel as usize - 1][frame];
-            cell.at(pixel, &[("flow", f64::from(flow))])?;
-        }
         Ok(Outcome::Done)
     }
 }

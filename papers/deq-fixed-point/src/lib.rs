@@ -10,7 +10,7 @@ pub mod training;
 
 use harness_cell::{Paper, Runner};
 
-use crate::experiments::{ExampleFlow, SolverSpeed, TestError, TrainingSetup, VideoWarmStart};
+use crate::experiments::{SolverSpeed, TestError, TrainingSetup, VideoWarmStart};
 
 /// The paper's manifest and experiments.
 pub static PAPER: Paper = Paper {
@@ -20,7 +20,6 @@ pub static PAPER: Paper = Paper {
         Runner::with_setup::<TrainingSetup, TestError>("test"),
         Runner::with_setup::<TrainingSetup, SolverSpeed>("solve"),
         Runner::with_setup::<TrainingSetup, VideoWarmStart>("video"),
-        Runner::with_setup::<TrainingSetup, ExampleFlow>("picture"),
     ],
     checks: &[],
 };

@@ -234,31 +234,3 @@ fn each_frame_keeps_its_best_iterate_and_stops_at_the_tolerance() {
         }
     }
 }
-
-#[test]
-fn the_picture_shows_the_first_frame_with_two_textured_pixels() {
-    let network = trained(Method::Deq, UPDATES);
-    let [frames, _] = eleven_frames(&mut cells().stream("test"));
-    let textured = |frame: usize| frames.texture.iter().filter(|m| m[frame] > 0.0).count();
-    let frame = (0..8)
-        .find(|&frame| textured(frame) >= 2)
-        .expect("a textured frame");
-
-    let after = |steps| {
-        flow(
-            &network,
-            &iterate(&network, &frames, &network.state(PIXELS), steps),
-        )
-    };
-    for (shown, expected) in [
-        ("true-flow", frames.flow.clone()),
-        ("posterior-mean", frames.posterior_mean(&super::scenes())),
-        ("one", after(1)),
-        ("four", after(4)),
-        ("solved", after(INFERENCE_ITERATIONS)),
-    ] {
-        let metrics = run("picture", &format!("method=deq shown={shown}"), &[1, 7]);
-        metrics.assert_at(1, "flow", f64::from(expected[0][frame]));
-        metrics.assert_at(7, "flow", f64::from(expected[6][frame]));
-    }
-}

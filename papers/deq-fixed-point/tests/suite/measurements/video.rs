@@ -56,7 +56,6 @@ fn later_frames_are_compared_with_ordinary_inference_from_zero() {
         (&deq, "method=deq scenes=smooth", vec![], "copied"),
         (&deq, "method=deq scenes=smooth drift=0.4", vec![], "kept"),
         (&deq, "method=deq scenes=cuts", vec![1, 2, 3], "kept"),
-        (&deq, "method=deq scenes=one-cut", vec![2], "solved"),
         (&recurrent, "method=rnn-12 scenes=smooth", vec![], "kept"),
     ] {
         let drift = if axes.contains("drift") { 0.4 } else { 0.1 };

@@ -235,49 +235,6 @@ fn distance(one: &[f64], other: &[f64]) -> f64 {
     sqrt(squares.sum())
 }
 
-/// Measures the optimality gap against the number of rounds, without noise. The k-th record is a
-/// run of 2^(k−1) times `fewest_rounds` rounds.
-#[derive(Debug, Deserialize)]
-#[serde(deny_unknown_fields, rename_all = "kebab-case")]
-pub(crate) struct ConvergenceOrder {
-    fewest_rounds: BoundedInt<1, 10_000>,
-    steps: StepRule,
-}
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
-#[serde(rename_all = "kebab-case")]
-enum StepRule {
-    /// Normalised, with γ = ‖w₀ − w*‖/√K.
-    Shrinking,
-    /// Normalised, with the γ of the shortest run.
-    Constant,
-    /// Federated averaging, neither normalised nor clipped.
-    Averaging,
-}
-
-impl Experiment for ConvergenceOrder {
-    fn run(&self, cell: &CellContext<'_>) -> CellResult {
-        let instance = cell.shared::<QuadraticSetup>()?;
-        let losses = instance.losses.mean();
-        let mut clients = Packed::new(&instance.messages());
-        let start = shifted(&losses.minimiser, &instance.offset);
-        let fewest = *self.fewest_rounds as f64;
-
-        for &index in cell.checkpoints() {
-            let rounds = fewest * exp2(index as f64 - 1.0);
-            let bound = match self.steps {
-                StepRule::Shrinking => Bound::normalise(instance.distance / sqrt(rounds)),
-                StepRule::Constant => Bound::normalise(instance.distance / sqrt(fewest)),
-                StepRule::Averaging => Bound::clip(f64::INFINITY),
-            };
-            let weights = Round::exact(bound, 1.0).repeat(&mut clients, &start, rounds as u64);
-            let gap = losses.gap(&weights) / losses.gap(&start);
-            cell.at(index, &[("rounds", rounds), ("gap", gap)])?;
-        }
-        Ok(Outcome::Done)
-    }
-}
-
 /// Measures the extra rounds that a threshold costs, without noise and at the step size of
 /// federated averaging.
 #[derive(Debug, Deserialize)]
@@ -336,58 +293,6 @@ impl Experiment for RoundsToTarget {
         let bound = self.method.bound(length);
         let rounds = count_rounds(&mut clients, &losses, &start, bound, 4.0 * expected);
         cell.scalars(&[("rounds", rounds), ("over-expected", rounds / expected)])?;
-        Ok(Outcome::Done)
-    }
-}
-
-/// Tests the derived bounds at the step sizes that minimise them.
-#[derive(Debug, Deserialize)]
-#[serde(deny_unknown_fields, rename_all = "kebab-case")]
-pub(crate) struct BoundCheck {
-    method: Method,
-    epsilon: Epsilon,
-    rounds: BoundedInt<1, 10_000>,
-}
-
-impl Experiment for BoundCheck {
-    fn run(&self, cell: &CellContext<'_>) -> CellResult {
-        let instance = cell.shared::<QuadraticSetup>()?;
-        let messages = instance.messages();
-        let (clients, dimension) = (messages.clients(), messages.dimension);
-        let noise = &draw_noise(cell, 1, self.rounds.size() * dimension)?[0];
-        let rounds = *self.rounds as f64;
-        let sigma = self.epsilon.noise(clients, self.rounds.size());
-
-        // Each round adds β² times the squared norms of the noise and the update to the squared
-        // distance. For clipping, progress absorbs the update term if β ≤ 1/L = 1.
-        let (bound, update_term, max) = match self.method {
-            Method::Normalise => (Bound::normalise(1.0), 1.0, f64::INFINITY),
-            Method::Clip => (Bound::clip(instance.median_update_norm), 0.0, 1.0),
-        };
-        let added = bound.length * bound.length * (update_term + dimension as f64 * sigma * sigma);
-        let step_size = (instance.distance / sqrt(rounds * added)).min(max);
-        let squared_distance = instance.distance * instance.distance;
-        let allowed = squared_distance / (2.0 * step_size * rounds) + 0.5 * step_size * added;
-
-        let round = Round {
-            bound,
-            step_size,
-            noise: sigma,
-        };
-        let progress = |(gap, length): (f64, f64)| match self.method {
-            Method::Normalise => sqrt(2.0 * gap),
-            Method::Clip => gap * (bound.length / length).min(1.0),
-        };
-        let mut packed = Packed::new(&messages);
-        let mut weights = instance.offset.clone();
-        let mut sum = 0.0;
-        for z in noise.chunks_exact(dimension) {
-            sum += messages.each(&weights).map(progress).sum::<f64>();
-            round.run(&mut packed, &mut weights, z);
-        }
-
-        let mean = sum / (rounds * clients as f64);
-        cell.scalar("over-bound", mean / allowed)?;
         Ok(Outcome::Done)
     }
 }

@@ -14,7 +14,7 @@ mod statistics;
 use harness_cell::{Paper, Runner};
 
 use crate::digits::Digits;
-use crate::experiments::{BoundCheck, ClippingBias, ConvergenceOrder, RoundsToTarget, TunedGap};
+use crate::experiments::{ClippingBias, RoundsToTarget, TunedGap};
 use crate::fashion::Fashion;
 use crate::problems::QuadraticSetup;
 
@@ -25,9 +25,7 @@ pub static PAPER: Paper = Paper {
     experiments: &[
         Runner::with_setup::<QuadraticSetup, TunedGap>("tuned"),
         Runner::with_setup::<QuadraticSetup, ClippingBias>("bias"),
-        Runner::with_setup::<QuadraticSetup, ConvergenceOrder>("order"),
         Runner::with_setup::<QuadraticSetup, RoundsToTarget>("rounds"),
-        Runner::with_setup::<QuadraticSetup, BoundCheck>("bounds"),
         Runner::of::<Digits>("digits"),
         Runner::of::<Fashion>("fashion"),
     ],

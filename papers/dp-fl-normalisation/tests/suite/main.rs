@@ -255,6 +255,29 @@ fn normalising_has_one_parameter_and_equals_clipping_below_all_lengths() {
 }
 
 #[test]
+fn noisy_rounds_meet_the_derived_bounds() {
+    let (rounds, noise, start) = (400.0, 0.5, [3.0, 4.0]);
+    let quadratics = spheres(2, &[0.0; 6]);
+    // With C = 1 and R = 5, the best step size gives the bound R·√(added/K) of the fact sheet.
+    let holds = |bound, added: f64, progress: fn(f64, f64) -> f64| {
+        let round = Round {
+            bound,
+            step_size: 5.0 / sqrt(rounds * added),
+            noise,
+        };
+        let (mut clients, mut weights, mut sum) = (Packed::new(&quadratics), start, 0.0);
+        for z in normal_vector(&mut seeded_rng(3), 1.0, 800).chunks(2) {
+            let (gap, length) = quadratics.each(&weights).next().expect("a client");
+            sum += progress(gap, length);
+            round.run(&mut clients, &mut weights, z);
+        }
+        sum / rounds <= 5.0 * sqrt(added / rounds)
+    };
+    assert!(holds(Bound::normalise(1.0), 1.5, |gap, _| sqrt(2.0 * gap)));
+    assert!(holds(Bound::clip(1.0), 0.5, |gap, norm| gap / norm.max(1.0)));
+}
+
+#[test]
 fn tuning_leaves_out_steps_that_diverge() {
     let quadratics = some_quadratics(20, 5, 9);
     let mean = quadratics.mean();
@@ -289,11 +312,9 @@ fn nonsense_is_refused_by_name() {
             ("threshold", &[0.0, -1.0]),
             ("epsilon", &[0.0, -1.0]),
             ("rounds", &[0.0, 1.5, 1e6]),
-            ("fewest-rounds", &[0.0, 1e5]),
             ("draws", &[0.0, 11.0]),
             ("least-reach", &[-41.0, 41.0]),
             ("most-reach", &[-41.0, 41.0]),
-            ("lengths", &[0.0]),
             ("images-per-client", &[0.0, 1001.0]),
             ("bound", &[0.0, -1.0]),
             ("step-size", &[0.0, -1.0]),

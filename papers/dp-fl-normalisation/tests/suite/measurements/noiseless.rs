@@ -112,26 +112,3 @@ fn rounds_are_compared_with_those_of_federated_averaging_plus_distance_over_thre
         metrics.assert("over-expected", rounds / expected);
     }
 }
-
-#[test]
-fn each_point_of_the_convergence_curve_is_a_separate_training() {
-    let cells = Cells::new(&PAPER);
-    let problem = Problem::draw(&cells, "uneven", 1.5).with_local_steps(2);
-    let normalise = |rounds: f64| Rule {
-        method: "normalise",
-        bound: 1.5 / rounds.sqrt(),
-    };
-
-    for (steps, rule) in [
-        ("shrinking", normalise(12.0)),
-        ("constant", normalise(3.0)),
-        ("averaging", Rule::AVERAGING),
-    ] {
-        let axes = format!(
-            "{SHAPE} family=uneven distance=1.5 local-steps=2 fewest-rounds=3 lengths=3 steps={steps}"
-        );
-        let metrics = cells.run("order", &axes, &[1, 2, 3]);
-        metrics.assert_at(3, "rounds", 12.0);
-        metrics.assert_at(3, "gap", problem.loss(&train(&problem, rule, 1.0, 12)));
-    }
-}

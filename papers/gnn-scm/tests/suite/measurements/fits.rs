@@ -136,6 +136,10 @@ fn the_predicted_gap_is_twice_lambda_times_the_variance() {
         "over-theory",
         metrics.value_at(STEPS, "gap") / (0.002 * variance),
     );
+
+    // The fits lag behind λ, which falls until the last step.
+    let long = cells().run("fits", &axes, &[1500]);
+    assert!((0.95..1.1).contains(&long.value_at(1500, "over-theory")));
 }
 
 /// Returns the mean over Y's noise of a function of P(Y = 1 | X = 0) and P(Y = 1 | X = 1).

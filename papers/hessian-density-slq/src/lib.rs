@@ -20,7 +20,7 @@ use crate::experiments::figure_1::{Figure1, WholeSpectrum};
 use crate::experiments::figure_15::{Figure15, ProbeRules};
 use crate::experiments::figure_16::Figure16;
 use crate::experiments::figures_6_and_10::Figures6And10;
-use crate::outliers::{SpectrumAtLoss, SpectrumDuringTraining, TrainingSpeed};
+use crate::outliers::{SpectrumAtLoss, TrainingSpeed};
 use crate::setups::{NetworkSetup, TrainedNetwork};
 
 /// The paper's manifest and experiments.
@@ -40,7 +40,6 @@ pub static PAPER: Paper = Paper {
         Runner::with_setup::<TrainedNetwork, ProbeSamplingError>("sampling"),
         Runner::with_setup::<TrainedNetwork, Identities>("identities"),
         Runner::with_setup::<NetworkSetup, SpectrumAtLoss>("evolution"),
-        Runner::with_setup::<NetworkSetup, SpectrumDuringTraining>("progress"),
         Runner::with_setup::<NetworkSetup, TrainingSpeed>("speed"),
         Runner::of::<ConvolutionalSpectrum>("convolutional"),
     ],

@@ -191,58 +191,6 @@ impl SpectrumAtLoss {
     }
 }
 
-/// The spectrum and the gradient's concentration during training.
-#[derive(Debug, Deserialize)]
-#[serde(deny_unknown_fields, rename_all = "kebab-case")]
-pub(crate) struct SpectrumDuringTraining {
-    network: NetworkVariant,
-    step_size: Positive,
-    products: BoundedInt<20, 1000>,
-}
-
-/// The loss at the last checkpoint, as a fraction of [`FIRST_LOSS`].
-const FINAL_FRACTION: f64 = 0.2;
-
-/// A loss above every initial loss, so that the first checkpoint is the untrained network.
-const FIRST_LOSS: f64 = 3.0;
-
-impl Experiment for SpectrumDuringTraining {
-    fn run(&self, cell: &CellContext<'_>) -> CellResult {
-        let problem = cell.shared::<NetworkSetup>()?;
-        let freeze_batch_statistics = self.network == NetworkVariant::Held;
-        let mut landscape = Landscape::new(&problem, freeze_batch_statistics);
-        let mut start = None;
-
-        for &checkpoint in cell.checkpoints() {
-            let fraction = libm::pow(FINAL_FRACTION, checkpoint as f64 / cell.last_step() as f64);
-            let shuffle_rng = cell.stream("order")?;
-            let descent = Descent::new(&problem, *self.step_size, Statistics::Batch, shuffle_rng);
-            let trained = match train(descent, FIRST_LOSS * fraction, ITERATES, MAX_STEPS) {
-                Ok(trained) => trained,
-                Err(outcome) => return Ok(outcome),
-            };
-
-            let top =
-                TopEigenpairs::at_last_iterate(cell, &trained, &mut landscape, *self.products)?;
-            let (initial_loss, initial_largest) = *start.get_or_insert((top.loss, top.values[0]));
-            let renew_statistics = false;
-            let concentration =
-                landscape.concentration(&trained.iterates, &top.vectors, renew_statistics);
-
-            let values = [
-                ("fall", initial_loss - top.loss),
-                ("growth", top.values[0] / initial_largest),
-                ("isolation", top.isolation()),
-                ("concentration", concentration),
-                ("noise-law", top.predicted_concentration(*self.step_size)),
-                ("random-space", top.random_subspace_fraction()),
-            ];
-            cell.at(checkpoint, &values)?;
-        }
-        Ok(Outcome::Done)
-    }
-}
-
 /// The step sizes to try. The usual best comes first, since it limits the other runs.
 const STEP_SIZES: [f64; 4] = [1.0, 3.0, 0.3, 0.1];
 

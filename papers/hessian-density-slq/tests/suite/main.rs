@@ -344,6 +344,21 @@ fn a_batch_of_all_examples_goes_down_the_whole_gradient() {
 }
 
 #[test]
+fn the_quadrature_is_exact_up_to_twice_its_nodes_less_one() {
+    let gap = |degrees| {
+        let cell = run(&PAPER, "identities", &[("degrees-above", degrees)]);
+        cell.records.scalars["gauss-gap"]
+    };
+    assert!(gap("0") < 1e-9 && gap("1") > 1e-6);
+}
+
+#[test]
+fn the_sampling_error_follows_its_closed_form() {
+    let cell = run(&PAPER, "sizes", &[("weights", "gauss")]);
+    near(cell.records.scalars["relative-error"], 1.0, 0.2);
+}
+
+#[test]
 fn with_enough_products_all_methods_have_the_error_of_their_probes() {
     let error = |method: &str| {
         let axes = [

@@ -157,31 +157,6 @@ fn held_statistics_are_those_of_the_last_iterate_unless_they_are_renewed() {
 }
 
 #[test]
-fn progress_is_measured_at_geometrically_spaced_losses() {
-    let cells = cells();
-    let axes = format!("{SIZE} step-size={STEP_SIZE} network=normalised inputs=raw products=150");
-    let run = cells.run("progress", &axes, &[0, 1, 2]);
-
-    let at_losses = [3.0, f64::sqrt(3.0 * 0.6), 0.6]
-        .map(|loss| evolution(&cells, &format!("network=normalised loss={loss}")));
-    let start = &at_losses[0];
-    for (step, later) in (0..).zip(&at_losses) {
-        run.assert_at(
-            step,
-            "fall",
-            start.value("training-loss") - later.value("training-loss"),
-        );
-        run.assert_at(
-            step,
-            "growth",
-            later.value("largest") / start.value("largest"),
-        );
-        run.assert_at(step, "isolation", later.value("isolation"));
-        run.assert_at(step, "concentration", later.value("concentration"));
-    }
-}
-
-#[test]
 fn growth_over_plain_divides_the_growth_factors_in_any_order_of_runs() {
     let mut runs = [
         ("network=plain loss=3", 2.0),

@@ -40,8 +40,6 @@ pub static PAPER: Paper = Paper {
         Runner::of::<mnist::MnistNetwork>("mnist-cnn"),
         Runner::of::<random_layers::Convolutions>("convolutions"),
         Runner::of::<trained::GreedyFailures>("certificates"),
-        Runner::of::<random_layers::ResidualNetworks>("branches"),
-        Runner::of::<random_layers::PartialSums>("partial-sums"),
     ],
     checks: &[],
 };

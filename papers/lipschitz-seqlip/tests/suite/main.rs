@@ -348,9 +348,6 @@ fn axes_refuse_what_makes_no_sense() {
             ("channels", counts),
             ("epochs", counts),
             ("graphs", counts),
-            ("dimension", &[1.0, 2.5]),
-            ("pairs", counts),
-            ("correlation", &[-0.1, 1.1]),
         ],
     );
 }

@@ -112,8 +112,12 @@ fn escape_words(text: &str) -> String {
                 result.push_str("&lt;");
             }
             '`' => result.push_str("\\`"),
-            '*' if before.ends_with(char::is_alphanumeric)
-                && after.starts_with(char::is_alphanumeric) =>
+            '*' if before
+                .trim_end_matches('*')
+                .ends_with(char::is_alphanumeric)
+                && after
+                    .trim_start_matches('*')
+                    .starts_with(char::is_alphanumeric) =>
             {
                 result.push_str("\\*");
             }
@@ -235,6 +239,7 @@ mod tests {
             ("`a' $b^*$", r"\`a' $`b^*`$"),
             ("a|b\n-|-\n| `c|d` | e|f |", "a|b\n-|-\n| `c\\|d` | e\\|f |"),
             ("$$\na\n+ b\n$$", "\n```math\na\n+ b\n```\n"),
+            ("2**3 and 2**4, **so**", r"2\*\*3 and 2\*\*4, **so**"),
             ("$a<b c>d$", "$`a< b c>d`$"),
             (
                 "a|b\n-|-\n$\\|c\\|$|$$|d|$$",

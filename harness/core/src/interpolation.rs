@@ -22,6 +22,8 @@ pub struct Interpolated {
     /// The values on the parabolas through those and the next point on either side. They show how much the value
     /// depends on the interpolation.
     pub alternatives: [f64; 2],
+    /// Whether the position lies just beyond an end, whose value this is.
+    pub is_moved: bool,
 }
 
 impl Scales {
@@ -39,7 +41,9 @@ impl Scales {
     /// Interpolates points that are ordered by position; `None` if `x` lies outside them. An axis on which a
     /// neighbour has no logarithm is taken as linear.
     pub fn interpolate(self, points: &[(f64, f64)], x: f64) -> Option<Interpolated> {
-        let x = self.within(x, (points.first()?.0, points.last()?.0))?;
+        let (first, last) = (points.first()?.0, points.last()?.0);
+        let is_moved = !(first..=last).contains(&x);
+        let x = self.within(x, (first, last))?;
         let next = points.iter().position(|point| point.0 >= x)?;
         if next == 0 || points[next].0 <= x {
             let value = points[next].1;
@@ -47,6 +51,7 @@ impl Scales {
             return Some(Interpolated {
                 value,
                 alternatives,
+                is_moved,
             });
         }
 
@@ -75,6 +80,7 @@ impl Scales {
         Some(Interpolated {
             value: unscaled(line),
             alternatives: [before.or(after), after.or(before)].map(|it| it.unwrap_or(nearer)),
+            is_moved,
         })
     }
 }

@@ -185,6 +185,7 @@ impl CurveMatch {
         Ok(Interpolated {
             value: compare(ours.value),
             alternatives: ours.alternatives.map(compare),
+            ..ours
         })
     }
 
@@ -201,7 +202,19 @@ impl CurveMatch {
         ))
     }
 
-    /// Refuses a point, given each replicate's comparison, if the error of interpolation could decide it.
+    /// Explains a point that misses the value at the end of our runs, but lies just beyond it.
+    fn just_outside(&self, x: f64) -> Measured {
+        let remedy = if x == 0.0 && self.published.x == FigureX::Step {
+            "add `from-zero = true` to `record`, and record step 0"
+        } else {
+            "extend the experiment to it"
+        };
+        let (curve, x) = (&self.curve, three_digits(x));
+        let fact = format!("the point of curve `{curve}` at x = {x} lies just outside our runs");
+        Measured::Absent(Reason::unsettled(fact, remedy))
+    }
+
+    /// Refuses a point, given each replicate's comparison, if interpolation or a move to the end of a run could decide it.
     pub(super) fn check_checkpoints(&self, replicates: &[Interpolated]) -> Result<(), Measured> {
         if replicates.is_empty() {
             return Ok(());
@@ -216,12 +229,20 @@ impl CurveMatch {
         let criterion = self.tolerance.criterion();
         let is_large = error > MAX_INTERPOLATION_ERROR * (criterion.high - criterion.low) / 2.0;
         let miss = -signed_distance(&criterion, typical(&|it| it.value));
+        let x = self.published.points.first().map_or(f64::NAN, |it| it.x);
+        if miss > 0.0 && 2 * replicates.iter().filter(|it| it.is_moved).count() >= replicates.len()
+        {
+            return Err(self.just_outside(x));
+        }
         if !is_large || miss > 2.0 * error {
             return Ok(());
         }
 
         let remedy = match &self.published.x {
             FigureX::Axis(axis) => format!("give the axis `{axis}` the published values"),
+            FigureX::Step if x.fract() != 0.0 => {
+                "record the steps beside each point, and check that x counts steps".to_owned()
+            }
             _ => "make the experiment's `record` denser".to_owned(),
         };
         let fact = format!(

@@ -76,6 +76,10 @@ fn paper_as_json(paper: &PaperRun, reports: &Path) -> Value {
         .map(|(kind, name)| json!({ "kind": kind, "name": name }));
     value["reservations"] = reservations.collect();
 
+    if !paper.manifest.curves.is_empty() {
+        value["figures"] = results.figures_as_json();
+    }
+
     // An incomplete run is reported under `scratch`.
     if !paper.folder.starts_with(reports) {
         value["report"] = json!(paper.folder.display().to_string());
@@ -310,14 +314,12 @@ fn verdict_lines(
 
     let results = paper.results();
     lines.extend_from_slice(&parts.results);
-    if has_answer(request) && !paper.claims.is_empty() {
+    let is_answered = has_answer(request) && !paper.claims.is_empty();
+    if is_answered {
         lines.extend(answer_lines(project, paper, &results, verbose));
-        // A smaller run may leave its figures to the full-size report.
-        let figures = results
-            .describe_figures()
-            .filter(|_| !results.has_full_size());
-        lines.extend(figures.map(|text| output::wrapped(&text) + "\n"));
-
+    }
+    lines.extend(figure_lines(request, &results));
+    if is_answered {
         // The statements replace the list of claims.
         let statements = results.statements();
         if !statements.is_empty() && !verbose && !paper.manifest.has_own_summary() {
@@ -340,6 +342,18 @@ fn verdict_lines(
         project, request, paper, &results, parts, verbose, shown,
     ));
     lines
+}
+
+/// Formats the results of the repeated figures, unless the run has only the cells of one claim, or single ones.
+fn figure_lines(request: &RunRequest, results: &Results<'_>) -> Vec<String> {
+    if request.size == Size::Smoke || request.claim.is_some() || request.cell.is_some() {
+        return Vec::new();
+    }
+    let texts = results
+        .describe_figures()
+        .into_iter()
+        .chain(results.explain_figures());
+    texts.map(|text| output::wrapped(&text) + "\n").collect()
 }
 
 /// Formats the answer to "Does it hold?", and the table of statements.

@@ -13,6 +13,7 @@ pub mod interpolation;
 pub mod manifest;
 pub mod markdown;
 pub mod model;
+pub mod published;
 pub mod run;
 pub mod shell;
 pub mod size;

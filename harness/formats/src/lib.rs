@@ -9,9 +9,11 @@
 //! | [`outcomes`] | `cells.csv` of a report | cell: how it ended |
 //! | [`claims`] | `claims`, `parts` | number measured of a claim; evaluated part of a claim or control |
 //! | [`summaries`] | figures and tables | point: median and range over the replicates |
+//! | [`bands`] | `bands.csv` of a report | published point: our runs there |
 //! | [`trials`] | tuning trials of a race | run and setting, with a column for each trial |
 
 pub mod axes_text;
+pub mod bands;
 pub mod claims;
 pub mod csv;
 mod csv_order;

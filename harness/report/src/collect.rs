@@ -71,6 +71,7 @@ pub fn collect(
         }
     }
 
+    report.bands = crate::published::collect(manifest, size, &sources);
     crate::tuning::collect(manifest, size, table, &mut report);
     crate::own_data::comparison::collect(manifest, size, table, &mut report);
     crate::suspect::collect(manifest, size, &sources, &mut report);

@@ -11,6 +11,7 @@ use serde::ser::{Error as _, Serialize, Serializer};
 
 use crate::misread::misread;
 use crate::page::{StatementRow, fill_in_numbers, is_matched};
+use crate::published::{BAND_RULE, EARLIER_RULE};
 use crate::results::{JudgedClaim, Results};
 use harness_formats::axes_text::encode;
 use harness_formats::error::ReportError;
@@ -102,14 +103,6 @@ pub(crate) fn conclusion(
         }
     });
 
-    let figures = results.repeated_figures().into_iter().map(|figure| {
-        context! {
-            source => figure.source,
-            result => figure.agreement.name(),
-            claims => figure.claims.iter().map(|claim| &claim.id).collect::<Value>(),
-        }
-    });
-
     let superseded = manifest.claims.iter().filter_map(|claim| {
         Some(context! { claim => &claim.id, by => claim.superseded_by.as_ref()? })
     });
@@ -152,11 +145,46 @@ pub(crate) fn conclusion(
         revisions => revisions.collect::<Value>(),
         reclassified => reclassified.collect::<Value>(),
         published => published.collect::<Value>(),
-        figures => unless_empty(figures.collect()),
+        figures => unless_empty(figures(results)),
         validated => &manifest.paper.validated,
         table_answers => unless_empty(table_answers.iter().collect()),
     };
     pretty("conclusion.json", document)
+}
+
+/// Returns the result of each repeated figure.
+fn figures(results: &Results<'_>) -> Value {
+    let figures = results.repeated_figures().into_iter().map(|figure| {
+        let worst = figure.worst_points().first().map(|(curve, point)| {
+            let number = |value| Value::from(Serde(JsonNumber(value)));
+            context! {
+                curve => &curve.cells.curve.id,
+                series => encode(&point.published.series),
+                x => number(point.published.x),
+                published => number(point.published.y),
+                mean => number(point.comparison.ours),
+                gap => point.comparison.gap.ok().map(number),
+            }
+        });
+        context! {
+            source => figure.source,
+            result => figure.agreement.name(),
+            rule => if figure.is_earlier { EARLIER_RULE } else { BAND_RULE },
+            fitted => figure.is_fitted(),
+            claims => figure.claims.iter().map(|claim| &claim.id).collect::<Value>(),
+            worst_point => worst,
+            note => results.explain_figure(&figure),
+        }
+    });
+    figures.collect()
+}
+
+impl Results<'_> {
+    /// Returns the list `figures` of `conclusion.json`.
+    pub fn figures_as_json(&self) -> serde_json::Value {
+        // Numbers, strings and lists always serialise.
+        serde_json::to_value(OrderedJson(figures(self))).unwrap_or_default()
+    }
 }
 
 fn reservations(results: &Results<'_>) -> Value {

@@ -55,6 +55,7 @@ pub use files::{
     Files, Synced, check_place, is_free_for_page, is_same_file, lock as lock_folder,
     read_if_present, write_atomically,
 };
+pub use harness_formats::bands::BandRow;
 pub use harness_formats::error::ReportError;
 pub use harness_formats::escape::{code, escape_markdown as prose, escape_outside_code};
 pub use harness_formats::frame::with_real_axes;
@@ -77,6 +78,7 @@ pub use page::{
     statement, symbol, verdict_word, wider_interval,
 };
 pub use provenance::{PROVENANCE_FILE, Provenance, Verified};
+pub use published::{Agreement, CurveCells};
 pub use results::{Context, JudgedClaim, Report, Results, file_stem};
 pub use search::{
     Passage, SEARCH_REPLACEMENTS, SearchHit, claim_terms, name_terms, paper_terms, passages,

@@ -17,9 +17,11 @@ use harness_core::run::RunTable;
 use harness_core::size::Size;
 
 use crate::collect::collect;
-use crate::files::{Files, Synced, file_names, sync};
+use crate::files::{Files, Synced, file_names, read_if_present, sync};
 use crate::kind::ReportKind;
+use crate::published::{Agreement, read_earlier_figures};
 use crate::stability::{JudgedSeeds, OtherSeeds};
+use harness_formats::bands::{self, BandRow};
 use harness_formats::error::ReportError;
 use harness_formats::outcomes::CellRow;
 use harness_formats::summaries::{FigureRow, TableRow, TableRows};
@@ -36,6 +38,10 @@ pub struct Report {
     pub figures: BTreeMap<String, Vec<FigureRow>>,
     /// `tables/<experiment>-<table>.csv`, by that name without folder and extension.
     pub tables: BTreeMap<String, TableRows>,
+    /// `bands.csv`: our runs at each published point. A paper without such points has no such file.
+    pub bands: Vec<BandRow>,
+    /// The results that version 0.16 gave to repeated figures, by source. They stand until a figure runs again.
+    pub earlier_figures: BTreeMap<String, Agreement>,
 }
 
 /// Returns the file name of a figure or table, without folder and extension.
@@ -52,6 +58,9 @@ impl Report {
             harness_formats::claims::write(&self.measurements),
         );
         files.insert("cells.csv".into(), outcomes::write(&self.cells));
+        if !self.bands.is_empty() {
+            files.insert(bands::FILE.into(), bands::write(&self.bands));
+        }
 
         for (stem, rows) in &self.figures {
             let bytes = summaries::write_figure(rows, None);
@@ -121,11 +130,15 @@ impl Report {
     /// # Errors
     /// A file that is missing or damaged, with the line at fault.
     pub fn read(folder: &Path) -> Result<Self, ReportError> {
+        let path = folder.join(bands::FILE);
+        let bands = read_if_present(&path)?.map(|bytes| bands::read(&path, &bytes));
         Ok(Self {
             measurements: Self::read_measurements(folder)?,
             cells: read_file(&folder.join("cells.csv"), outcomes::read)?,
             figures: read_folder(&folder.join("figures"), summaries::read_figure)?,
             tables: read_folder(&folder.join("tables"), tables::read)?,
+            bands: bands.transpose()?.unwrap_or_default(),
+            earlier_figures: read_earlier_figures(folder),
         })
     }
 }

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use harness_core::manifest::{ExperimentSpec, FigureX, TableSpec};
+use harness_core::manifest::{ExperimentSpec, FigureX, PublishedCurve, TableSpec};
 use harness_formats::summaries::{TableRow, TableRows};
 
 use crate::column::{estimates, times};
@@ -68,6 +68,12 @@ impl DeclaredTable {
         }
 
         let published = results.describe_table(experiment, spec);
+        let published = published.map(|(ours, curve, subject)| {
+            format!(
+                "{ours} {}.",
+                results.describe_curve(curve, subject).join(" ")
+            )
+        });
         let mut note = published.unwrap_or_else(|| {
             let mut note = describe_medians(data.rows.iter().map(|row| row.y.n));
             if data.rows.iter().any(|row| row.y.band().is_some()) {
@@ -92,12 +98,13 @@ impl Results<'_> {
         Names::new(self.manifest, name).in_sweep(self.report.has_sweep(name))
     }
 
-    /// Explains a table with published values; `None` for any other.
+    /// Returns the sentence on our values in a table with published ones, its curve, and the start of the sentence on
+    /// that; `None` for any other table.
     pub(crate) fn describe_table(
         &self,
         experiment: &ExperimentSpec,
         spec: &TableSpec,
-    ) -> Option<String> {
+    ) -> Option<(String, &PublishedCurve, &'static str)> {
         let curve = self.manifest.curve_of_table(spec)?;
         let x = match &curve.data.x {
             FigureX::Step => "step".to_owned(),
@@ -108,10 +115,8 @@ impl Results<'_> {
         } else {
             "The published values are interpolated"
         };
-        Some(format!(
-            "Our values are medians with their range, and x is the {x}. {}",
-            self.describe_curve(curve, &experiment.name, subject)
-        ))
+        let ours = format!("Our values are medians with their range, and x is the {x}.");
+        Some((ours, curve, subject))
     }
 }
 

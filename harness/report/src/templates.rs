@@ -16,6 +16,7 @@ pub(crate) use harness_formats::escape::{
 fn source(name: &str) -> Option<&'static str> {
     Some(match name {
         "all-claims.md" => include_str!("../templates/all-claims.md.j2"),
+        "all-figures.md" => include_str!("../templates/all-figures.md.j2"),
         "claim.md" => include_str!("../templates/claim.md.j2"),
         "claims.md" => include_str!("../templates/claims.md.j2"),
         "core.md" => include_str!("../templates/core.md.j2"),
@@ -24,6 +25,7 @@ fn source(name: &str) -> Option<&'static str> {
         "every-claim.md" => include_str!("../templates/every-claim.md.j2"),
         "experiment.md" => include_str!("../templates/experiment.md.j2"),
         "figure.svg" => include_str!("../templates/figure.svg.j2"),
+        "figures.md" => include_str!("../templates/figures.md.j2"),
         "folders.md" => include_str!("../templates/folders.md.j2"),
         "index.md" => include_str!("../templates/index.md.j2"),
         "junit.xml" => include_str!("../templates/junit.xml.j2"),
@@ -43,7 +45,7 @@ fn macros(name: &str) -> &'static [&'static str] {
     const PARTS: &str = include_str!("../templates/paper-parts.md.j2");
     match name {
         "paper.md" => &[PARTS, include_str!("../templates/held-out.md.j2")],
-        "draft.md" | "sheet.md" | "summary.md" => &[PARTS],
+        "draft.md" | "figures.md" | "sheet.md" | "summary.md" => &[PARTS],
         "core.md" | "index.md" | "limits.md" => &[include_str!("../templates/row.md.j2")],
         _ => &[],
     }

@@ -33,7 +33,7 @@ all = [{ metric = "loss", matches = "figure-2", within = "10 %" }]
 controls = [{ name = "twice", set = { scale = 2 }, because = "It doubles the loss." }]
 "#;
 
-const EXPERIMENT: &str = "import worker
+pub(crate) const EXPERIMENT: &str = "import worker
 
 
 def descent(cell, method, scale, steps):
@@ -45,10 +45,10 @@ worker.serve(descent)
 ";
 
 /// No position but the first and the last is a checkpoint. Our 0.02 at step 50 is 4.8 % lower than this 0.021.
-const POINTS: &str =
+pub(crate) const POINTS: &str =
     "method,x,y\nfast,1,1\nfast,5,0.2\nfast,50,0.021\nslow,4,0.5\nslow,25,0.2\nslow,100.9,0.1\n";
 
-fn paper(edits: &[(&str, &str)], points: &str) -> Folder {
+pub(crate) fn paper(edits: &[(&str, &str)], points: &str) -> Folder {
     let folder = Folder::new();
     let edit = |text: String, (from, to): &(&str, &str)| {
         assert!(text.contains(from), "{from}");
@@ -60,9 +60,9 @@ fn paper(edits: &[(&str, &str)], points: &str) -> Folder {
     folder
 }
 
-const NO_TABLE: (&str, &str) = ("tables = ", "# ");
+pub(crate) const NO_TABLE: (&str, &str) = ("tables = ", "# ");
 
-fn page(folder: &Folder, name: &str) -> String {
+pub(crate) fn page(folder: &Folder, name: &str) -> String {
     fs::read_to_string(folder.path().join("reports/quick/halving").join(name)).expect(name)
 }
 
@@ -76,7 +76,7 @@ fn verdict(folder: &Folder, options: &[&str]) -> String {
 }
 
 #[track_caller]
-fn assert_says(text: &str, phrase: &str) {
+pub(crate) fn assert_says(text: &str, phrase: &str) {
     let text = text.split_whitespace().collect::<Vec<_>>().join(" ");
     assert!(text.contains(phrase), "no `{phrase}` in {text}");
 }
@@ -90,7 +90,7 @@ fn points_appear_in_the_figure_the_table_the_test_and_the_exports() {
     // A match alone does not answer whether the paper holds.
     assert_says(&said, "Does it hold? Not tested");
 
-    let difference = "The largest difference is 4.8 % (fast at x = 50), and the tolerance is 10 %.";
+    let difference = "at step 50 (loss, fast), where the paper has 0.021 and we have 0.02.";
     assert_says(&page(&folder, "README.md"), difference);
     assert_says(
         &page(&folder, "claims/M1.md"),
@@ -131,7 +131,7 @@ fn points_appear_in_the_figure_the_table_the_test_and_the_exports() {
 fn a_corrected_point_changes_the_verdict_and_reruns_no_cell() {
     let folder = paper(&[], POINTS);
     folder.succeed(&["run"]);
-    folder.write("figure-2.csv", &POINTS.replace("0.021", "0.03"));
+    folder.write("figure-2.csv", &POINTS.replace("0.021", "0.3"));
     let (code, out, errors) = folder.run(&["report", "--check"]);
     assert_eq!(code, Some(1), "{out}{errors}");
 
@@ -140,7 +140,7 @@ fn a_corrected_point_changes_the_verdict_and_reruns_no_cell() {
     assert_says(&page(&folder, "README.md"), "Figure 2, and it missed");
     assert_says(
         &page(&folder, "README.md"),
-        "difference is 33 % (fast at x = 50)",
+        "The worst point is at step 50 (loss, fast), where the paper has 0.3",
     );
 }
 
@@ -178,21 +178,6 @@ fn each_kind_of_tolerance_can_fail_on_both_sides() {
         });
         assert_eq!(are_met, [false, true, true, false], "{within}");
     }
-}
-
-#[test]
-#[ignore = "needs Python"]
-fn a_caption_has_one_largest_difference_for_each_tolerance() {
-    let halves = r#"all = [
-  { name = "early", metric = "loss", matches = "figure-2", within = "10 %", x-range = [1, 25] },
-  { name = "late", metric = "loss", matches = "figure-2", within = "10 %", x-range = [25, 101] },
-]
-# "#;
-    let folder = paper(&[("all = ", halves)], POINTS);
-    folder.succeed(&["run"]);
-    let page = page(&folder, "README.md");
-    assert_says(&page, "The largest difference is 4.8 % (fast at x = 50)");
-    assert!(!page.contains("points that we test"), "{page}");
 }
 
 #[test]
@@ -321,20 +306,17 @@ fn files_as_tools_save_them_give_the_same_report() {
 
 #[test]
 #[ignore = "needs Python"]
-fn the_example_matches_its_figure_against_a_control() {
+fn the_example_matches_its_figure_but_not_with_another_step_size() {
     let folder = Folder::new();
     copy_folder(
         &repository().join("examples/published-figure"),
         &folder.path(),
     );
     assert_says(&folder.succeed(&["run"]), "Figure 5, and it matched.");
-    let claim = folder
-        .path()
-        .join("reports/quick/published-figure/claims/M1.md");
-    assert_says(
-        &fs::read_to_string(claim).expect("a page"),
-        "As expected, the claim fails",
-    );
+
+    let manifest = fs::read_to_string(folder.path().join("paper.toml")).expect("a manifest");
+    folder.write("paper.toml", &manifest.replace("0.01 }", "0.005 }"));
+    assert_says(&folder.run(&["run"]).1, "Figure 5, and it missed.");
 }
 
 #[test]

@@ -106,6 +106,10 @@ pub struct FullSizeReport {
     pub failed: Vec<String>,
     /// The result of each statement, in the order of the manifest.
     pub statements: Vec<FullSizeStatement>,
+    /// The result of each repeated figure in words, by its source.
+    pub figures: BTreeMap<String, String>,
+    /// The sentence that counts those results.
+    pub figure_counts: Option<String>,
 }
 
 /// A statement's result in the full-size report.

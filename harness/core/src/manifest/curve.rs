@@ -87,6 +87,7 @@ fn curve<'a>(table: &Table<'a>, text: &str, experiments: &[ExperimentDraft<'_>])
             }
             _ => phrase("reading-error"),
         },
+        averaged: table.integer("averaged", 1, u32::MAX.into()).unwrap_or(1) as u32,
         inferred: phrase("inferred"),
         fitted: phrase("fitted"),
         claims: table.lines("claims"),
@@ -179,25 +180,14 @@ fn tolerance(table: &Table<'_>) -> Option<Tolerance> {
         return None;
     };
 
-    let before = |signs: &[char]| {
-        let number = node.value.as_str()?.trim().strip_suffix(signs)?;
-        number
-            .trim()
-            .parse::<f64>()
-            .ok()
-            .filter(|it| it.is_finite())
-    };
     let tolerance = if node.value.is_integer() || node.value.is_float() {
         Some(node.number()?)
             .filter(|it| *it > 0.0)
             .map(Tolerance::Absolute)
-    } else if let Some(percent) = before(&['%']) {
-        // From 100 % on, no positive curve could be too low.
-        (percent > 0.0 && percent < 100.0).then_some(Tolerance::Relative(percent / 100.0))
     } else {
-        before(&['x', '×'])
-            .filter(|it| *it > 1.0)
-            .map(Tolerance::Factor)
+        // From 100 % on, no positive curve could be too low.
+        let parsed = node.value.as_str().and_then(Tolerance::parse);
+        parsed.filter(|it| it.is_ratio() && it.criterion().low > 0.0)
     };
     if tolerance.is_none() {
         node.reject("this is not a tolerance", NOTE);

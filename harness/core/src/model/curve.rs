@@ -16,14 +16,33 @@ pub struct PublishedCurve {
     pub source: String,
     /// The error with which the points were read; `None` for printed numbers.
     pub reading_error: Option<String>,
+    /// The number of our runs that one published point averages.
+    pub averaged: u32,
     /// The settings that the paper does not state.
     pub inferred: Option<String>,
     /// The settings that were fitted to these points.
     pub fitted: Option<String>,
-    /// The claims that compare the curve in another way than point by point.
+    /// The claims that test the figure's message. They do not decide its result.
     pub claims: Vec<String>,
     /// The numbers.
     pub data: PublishedPoints,
+}
+
+impl PublishedCurve {
+    /// Returns whether its source is a table, whose positions are printed and so exact.
+    pub fn is_table(&self) -> bool {
+        self.source.starts_with("Table")
+    }
+
+    /// Returns whether a claim compares this curve, or tests its figure's message.
+    pub fn is_subject_of(&self, claim: &Claim) -> bool {
+        self.claims.contains(&claim.id) || claim.matches().any(|it| it.curve == self.id)
+    }
+
+    /// Returns the size of the reading error; `None` if there is none, or if it is given in words.
+    pub fn reading_tolerance(&self) -> Option<Tolerance> {
+        Tolerance::parse(self.reading_error.as_ref()?)
+    }
 }
 
 /// Published points, with the meaning of their positions.
@@ -38,6 +57,15 @@ pub struct PublishedPoints {
 }
 
 impl PublishedPoints {
+    /// Returns the scales of the paper's picture. An axis is linear if a logarithmic one could not show its points,
+    /// except that x may start at 0.
+    pub fn picture_scales(&self) -> Scales {
+        Scales {
+            x_log: self.scales.x_log && self.points.iter().all(|it| it.x >= 0.0),
+            y_log: self.scales.y_log && self.points.iter().all(|it| it.y > 0.0),
+        }
+    }
+
     /// Returns the axis values and the points of each series.
     pub fn series(&self) -> impl Iterator<Item = (&Axes, Vec<(f64, f64)>)> {
         let series = self.points.chunk_by(|a, b| a.series == b.series);
@@ -78,7 +106,7 @@ impl PublishedPoint {
     }
 }
 
-/// The distance from a published value that a test allows.
+/// A distance from a published value: the one that a test allows, or a reading error.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub enum Tolerance {
     /// A fraction of the published value: `"15 %"`.
@@ -90,6 +118,22 @@ pub enum Tolerance {
 }
 
 impl Tolerance {
+    /// Parses a positive distance: `15 %`, `2x` or `0.01`.
+    pub fn parse(text: &str) -> Option<Self> {
+        let text = text.trim();
+        let number = |text: &str, floor: f64| {
+            let number: f64 = text.trim().parse().ok()?;
+            (number.is_finite() && number > floor).then_some(number)
+        };
+        if let Some(percent) = text.strip_suffix('%') {
+            number(percent, 0.0).map(|it| Self::Relative(it / 100.0))
+        } else if let Some(factor) = text.strip_suffix(['x', '×']) {
+            number(factor, 1.0).map(Self::Factor)
+        } else {
+            number(text, 0.0).map(Self::Absolute)
+        }
+    }
+
     /// Returns whether a test measures the ratio to the published value, and not the difference from it.
     pub const fn is_ratio(self) -> bool {
         !matches!(self, Self::Absolute(_))
@@ -186,19 +230,6 @@ impl Manifest {
         self.curve(table.published.as_ref()?)
     }
 
-    /// Returns the curves that a figure, a table or a test uses. A run of some experiments may lack the others.
-    pub fn used_curves(&self) -> impl Iterator<Item = &PublishedCurve> {
-        self.curves.iter().filter(|curve| {
-            let is_it = |id: &Option<String>| id.as_ref() == Some(&curve.id);
-            let is_shown = self.experiments.iter().any(|spec| {
-                spec.figures.iter().any(|figure| is_it(&figure.published))
-                    || spec.tables.iter().any(|table| is_it(&table.published))
-            });
-            let mut matches = self.claims.iter().flat_map(Claim::matches);
-            is_shown || matches.any(|it| it.curve == curve.id)
-        })
-    }
-
     /// Removes the published points from an experiment that no longer has the paper's settings or data, and leaves
     /// their tests untested.
     pub fn drop_published_points(&mut self, experiment: &str) {
@@ -214,8 +245,7 @@ impl Manifest {
         }
 
         for claim in &mut self.claims {
-            let is_listed = self.curves.iter().any(|it| it.claims.contains(&claim.id));
-            if claim.reads(experiment) && (is_listed || claim.matches().next().is_some()) {
+            if claim.reads(experiment) && self.curves.iter().any(|it| it.is_subject_of(claim)) {
                 let reason = "the published points belong to the paper's own settings and data";
                 claim.untested = Some(reason.to_owned());
             }

@@ -10,6 +10,7 @@ mod claims_judge;
 mod claims_looks;
 mod claims_properties;
 mod claims_statistics;
+mod figure_rule;
 mod keys;
 mod manifest;
 mod statistics;

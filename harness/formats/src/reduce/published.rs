@@ -1,11 +1,13 @@
-//! The rows of a table that shows published points beside our values.
+//! Our runs as curves beside published points, and the rows of a table that shows both.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use harness_core::axes::Axes;
-use harness_core::final_value::has_diverged;
+use harness_core::final_value::{self, has_diverged};
 use harness_core::manifest::{FigureX, POSITION, PublishedPoints, TableSpec};
-use harness_core::run::Run;
+use harness_core::published::rule::RunCurve;
+use harness_core::published::source::SeriesSource;
+use harness_core::value::Value;
 
 use super::ExperimentRuns;
 use crate::summaries::{Band, Summary, TableRow, TableRows};
@@ -31,10 +33,11 @@ impl ExperimentRuns<'_> {
         tuned.retain(|axis| !along.contains(axis) && !is_named(axis));
 
         // Along an axis, each point of one curve has its own tuned values.
-        let hidden = if along.is_empty() {
-            along
-        } else {
+        let is_over_settings = !along.is_empty();
+        let hidden = if is_over_settings {
             [along, tuned.clone()].concat()
+        } else {
+            along
         };
         let mut curves: BTreeMap<Axes, Vec<Axes>> = BTreeMap::new();
         for point in self.points(&spec.select, |_| tuned) {
@@ -62,8 +65,17 @@ impl ExperimentRuns<'_> {
                 } else {
                     at.collect()
                 };
+                let metric = &spec.metrics[0];
+                let runs = self.run_curves(published, metric, points, is_over_settings);
+                let worst = self.directions.at(&points[0], metric).worst();
                 for (x, y) in theirs {
-                    let ours = self.values_at(published, &spec.metrics[0], points, x);
+                    let value = |run: &RunCurve| match published.scales.interpolate(&run.points, x)
+                    {
+                        Some(it) if it.value.is_nan() => Some(worst),
+                        Some(it) => Some(it.value),
+                        None => run.has_diverged.then_some(worst),
+                    };
+                    let ours = runs.iter().filter_map(value).collect();
                     rows.extend(point_rows(spec, &axes.clone().with(POSITION, x), ours, y));
                 }
             }
@@ -74,29 +86,74 @@ impl ExperimentRuns<'_> {
         TableRows { axes, rows }
     }
 
-    /// Returns each replicate's value at a position of the curve through some grid points.
-    fn values_at(
+    /// Returns the runs that repeat a published series, at the tuned values.
+    pub fn repeating(
+        &self,
+        published: &PublishedPoints,
+        source: &SeriesSource<'_>,
+    ) -> Vec<RunCurve> {
+        let points = match &self.tuner {
+            Some(tuner) => tuner.chosen(&source.points, &source.tuned, self.table),
+            None => source.points.clone(),
+        };
+        self.run_curves(
+            published,
+            source.metric,
+            &points,
+            source.design.is_over_settings,
+        )
+    }
+
+    /// Returns the curves through some grid points. Over settings, each joins the final values of one replicate.
+    fn run_curves(
         &self,
         published: &PublishedPoints,
         metric: &str,
         points: &[Axes],
-        x: f64,
-    ) -> Vec<f64> {
-        let mut replicates: BTreeMap<u32, Vec<(Axes, &Run)>> = BTreeMap::new();
-        for run in points.iter().flat_map(|point| self.runs(point)) {
-            let runs = replicates.entry(run.cell.replicate).or_default();
-            runs.push((run.cell.axes.clone(), run));
+        is_over_settings: bool,
+    ) -> Vec<RunCurve> {
+        let runs = points.iter().flat_map(|point| self.runs(point));
+        if !is_over_settings {
+            let curves = runs.map(|run| {
+                let points = published.our_curve(metric, &[(Axes::new(), run)]);
+                let mut points = points.unwrap_or_default();
+                points.retain(|(x, _)| x.is_finite());
+                let has_diverged = has_diverged(run);
+                RunCurve {
+                    points,
+                    has_diverged,
+                }
+            });
+            return curves
+                .filter(|it| it.has_diverged || !it.points.is_empty())
+                .collect();
         }
 
-        let value = |runs: &Vec<(Axes, &Run)>| {
-            // As in a test, a run that diverges has the worst value.
-            if let Some((axes, _)) = runs.iter().find(|(_, run)| has_diverged(run)) {
-                return Some(self.directions.at(axes, metric).worst());
+        // Grid points that a figure pools have the same position, and go to separate curves.
+        let mut counts: BTreeMap<(u32, u64), usize> = BTreeMap::new();
+        let mut curves: BTreeMap<(u32, usize), RunCurve> = BTreeMap::new();
+        for run in runs {
+            let (axes, replicate) = (&run.cell.axes, run.cell.replicate);
+            let x = match &published.x {
+                FigureX::Axis(axis) => axes.get(axis).and_then(Value::as_f64),
+                FigureX::Metric(name) => run.records.scalars.get(name).copied(),
+                FigureX::Step => None,
+            };
+            let y = final_value::ranked(run, metric, self.directions.at(axes, metric));
+            if let Some((x, y)) = x.filter(|it| it.is_finite()).zip(y) {
+                let count = counts.entry((replicate, x.to_bits())).or_default();
+                curves
+                    .entry((replicate, *count))
+                    .or_default()
+                    .points
+                    .push((x, y));
+                *count += 1;
             }
-            let curve = published.our_curve(metric, runs).ok()?;
-            Some(published.scales.interpolate(&curve, x)?.value)
-        };
-        replicates.values().filter_map(value).collect()
+        }
+        for curve in curves.values_mut() {
+            curve.points.sort_by(|a, b| a.0.total_cmp(&b.0));
+        }
+        curves.into_values().collect()
     }
 }
 

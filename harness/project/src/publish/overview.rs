@@ -54,6 +54,10 @@ pub(crate) fn overview(project: &Project, check: bool) -> Result<Vec<PathBuf>> {
         (project.root.join("reports/README.md"), index),
         (project.root.join("reports/claims.md"), claims_page),
     ];
+    let figures = project.root.join("reports/figures.md");
+    if list.has_figures() || figures.exists() {
+        files.push((figures, list.figures()?));
+    }
     files.retain(|(path, _)| is_free_for_page(path));
 
     let parts: [(&str, &str, &dyn Fn() -> _); 3] = [
@@ -244,10 +248,13 @@ pub(crate) fn entry<'a>(
         let folder = committed_folder(project, size, paper.slug());
         if folder.is_dir() {
             // The warnings about tuning need the tables too.
-            let is_warned = is_tuned && (size == Size::Paper || !full_size.is_dir());
+            let is_largest = size == Size::Paper || !full_size.is_dir();
+            let is_warned = is_tuned && is_largest;
+            let has_figures = is_largest && !paper.manifest.curves.is_empty();
             let is_counted =
                 size == Size::Paper && (paper.manifest.paper.featured.is_some() || has_published);
-            let report = if is_drawn(size) || quotes_table || is_counted || is_warned {
+            let report = if is_drawn(size) || quotes_table || is_counted || is_warned || has_figures
+            {
                 Report::read(&folder)?
             } else {
                 Report {

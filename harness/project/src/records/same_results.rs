@@ -51,6 +51,7 @@ pub(crate) fn comparable(stored: &Report, fresh: &Report) -> [Report; 2] {
         keep_shared_measurements(&mut report.measurements, &other.measurements);
         keep_shared_summaries(&mut report, other);
         keep_shared_x_bands(&mut report, other);
+        report.keep_earlier_figures(stored);
         report
     });
     omit_new_ranges(&mut fresh, &stored);

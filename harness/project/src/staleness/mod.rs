@@ -94,6 +94,10 @@ pub(crate) fn report_changes(
     }
 
     let mut changes = changes(&recorded, &current);
+    let unmeasured = report.experiments_without_bands(&paper.manifest, size);
+    changes.extend(unmeasured.into_iter().map(Change::Measurement));
+    changes.sort();
+    changes.dedup();
     if stamp == Stamp::Optional && paper.manifest.worker.is_none() {
         changes.retain(|change| *change != Change::Sources);
     }

@@ -9,8 +9,9 @@ use harness_core::size::Size;
 use harness_core::tuning::is_pilot;
 use minijinja::{Value, context};
 
-use super::lines::explain_lines;
+use super::lines::{explain_lines, published_marks};
 use super::plots::PlotSource;
+use super::published::linked_caption;
 use crate::figure::Styles;
 use crate::kind::ReportKind;
 use crate::names::Medium;
@@ -188,7 +189,10 @@ pub(super) fn figure_view(
     let caption = super::fill_in_caption(results, &figure.caption);
     let explanation = explain_lines(results, experiment, figure, rows, Medium::Screen);
     let missing = plot.omitted();
-    let lines = escape_markdown(&format!("{explanation}{missing}"));
+    let mut lines = escape_markdown(&format!("{explanation}{missing}"));
+    if let Some(curve) = results.manifest.curve_of_figure(figure) {
+        lines.extend([" ", &linked_caption(results, curve, published_marks(&plot))]);
+    }
     context! {
         title => escape_markdown(plot.title.trim_end_matches('.')),
         // Unescaped, for HTML attributes.
@@ -232,7 +236,9 @@ fn table_view(
         title => escape_markdown(spec.title.trim_end_matches('.')),
         axes => Value::from_iter(axes),
         metrics => spec.columns(),
-        published => results.describe_table(experiment, spec).as_deref().map(escape_markdown),
+        published => results.describe_table(experiment, spec).map(|(ours, curve, subject)| {
+            format!("{} {}", escape_markdown(&ours), linked_caption(results, curve, subject))
+        }),
         rows => rows.iter().map(Value::from_iter).collect::<Value>(),
         // Whether it is long enough to be folded away.
         long => rows.len() > LONG_TABLE,

@@ -5,29 +5,18 @@ use harness_core::manifest::{ExperimentSpec, Figure, pooled};
 use harness_formats::summaries::{Band, FigureKind, FigureRow};
 
 use super::experiment::replicates;
+use crate::figure::Plot;
 use crate::names::Medium;
 use crate::results::Results;
 
-/// Says what the lines, bands and published points of a figure stand for.
-pub(crate) fn explain_lines(
-    results: &Results<'_>,
-    experiment: &ExperimentSpec,
-    figure: &Figure,
-    rows: &[FigureRow],
-    medium: Medium<'_>,
-) -> String {
-    let ours = explain_runs(results, experiment, figure, rows, medium);
-    match results.manifest.curve_of_figure(figure) {
-        Some(curve) => format!(
-            "{ours} {}",
-            results.describe_curve(curve, &experiment.name, "Hollow markers are")
-        ),
-        None => ours,
-    }
+/// Returns the start of a caption's sentence on the published points of a plot.
+pub(crate) fn published_marks(plot: &Plot) -> &'static str {
+    let _ = plot;
+    "Hollow markers are"
 }
 
 /// Says what the lines and bands of a figure stand for.
-fn explain_runs(
+pub(crate) fn explain_lines(
     results: &Results<'_>,
     experiment: &ExperimentSpec,
     figure: &Figure,

@@ -1,5 +1,6 @@
 //! The pages of one paper at one size: a summary, its evidence, one for each claim, one for each experiment.
 
+mod bands;
 mod claim;
 mod commands;
 mod example;
@@ -37,12 +38,12 @@ pub(crate) use self::claim::claim_view;
 pub use self::claim::seen;
 pub(crate) use self::exponents::typeset;
 pub use self::failures::deciding_test;
-pub(crate) use self::lines::explain_lines;
-pub use self::numbers::{Chart, Numbers, numbers};
-pub(crate) use self::paper::{answer, describe_sources, sources};
+pub(crate) use self::lines::{explain_lines, published_marks};
+pub use self::numbers::{Numbers, numbers};
+pub(crate) use self::paper::{answer, describe_sources, plain_citation, sources};
 pub(crate) use self::plain::Block;
-pub use self::plots::PlotSource;
 pub(crate) use self::plots::plots;
+pub use self::plots::{Chart, PlotSource};
 pub(crate) use self::qualifications::Qualification;
 pub(crate) use self::statements::is_matched;
 pub use self::statements::{StatementRow, join_phrases};
@@ -56,7 +57,7 @@ use self::experiment::{experiment_view, figure_view};
 use self::paper::paper_view;
 use crate::command::Command;
 use crate::figure::{self, Plot, Scene, Styles, WIDE, WIDTH, forest, values};
-use crate::files::{EVIDENCE_PAGE, Files};
+use crate::files::{EVIDENCE_PAGE, FIGURES_PAGE, Files};
 use crate::json;
 use crate::kind::ReportKind;
 use crate::results::{JudgedClaim, Results, file_stem};
@@ -147,6 +148,7 @@ fn render_plots(
         renderer.add_plot(&format!("figures/{stem}.svg"), plot, plot.width())?;
     }
     renderer.add_wide_figures()?;
+    renderer.add_repeated_figures()?;
     kind.front_page(&mut renderer)?;
     if !manifest.deviations.is_empty() {
         renderer.add_page("deviations.md", "deviations.md", context! {})?;
@@ -228,7 +230,14 @@ impl Renderer<'_> {
 
     fn add_page(&mut self, path: &str, template: &str, data: Value) -> Result<(), ReportError> {
         let data = context! { ..data, ..self.common.clone() };
-        let text = templates::render(template, data)?;
+        let mut text = templates::render(template, data)?;
+        // Captions are shared with the pages in subfolders.
+        if path.contains('/') {
+            text = text.replace(
+                &format!("]({FIGURES_PAGE}#"),
+                &format!("](../{FIGURES_PAGE}#"),
+            );
+        }
         self.add_markdown(path, text);
         Ok(())
     }

@@ -6,26 +6,14 @@ use harness_core::axes::Axes;
 use harness_core::claims::{Claim, Finding, Measured, Measurement, Part, RowKind};
 use harness_core::manifest::Manifest;
 
+use super::bands::band_chart;
 use super::{named_figure, plots, text};
 use crate::figure::{self, Curve, Panel, Plot, Series, Styles, WIDE, leading_parts, values};
 use crate::kind::ReportKind;
 use crate::results::{Results, file_stem};
 use harness_formats::claims;
 use harness_formats::error::ReportError;
-use harness_formats::summaries::{FigureRow, Summary};
-
-/// A figure that the manifest does not declare.
-#[derive(Clone, Debug)]
-pub struct Chart {
-    /// The name of its file, without folder and extension.
-    pub stem: String,
-    /// The numbers that it shows.
-    pub rows: Vec<FigureRow>,
-    /// Their arrangement.
-    pub plot: Plot,
-    /// The text below it.
-    pub caption: String,
-}
+use harness_formats::summaries::Summary;
 
 /// The data of one figure.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -66,7 +54,11 @@ pub fn numbers(
         all.insert(format!("figures/{stem}"), numbers);
     }
 
-    for chart in kind.charts(results) {
+    let styles = plots::styles(results, Styles::default());
+    let figures = results.repeated_figures();
+    let curves = figures.iter().flat_map(|figure| &figure.curves);
+    let bands = curves.filter_map(|curve| band_chart(results, curve, &styles));
+    for chart in kind.charts(results).into_iter().chain(bands) {
         let csv = chart.plot.csv(&chart.rows);
         let numbers = Numbers::new(&chart.plot, csv, wide(&chart.plot)?)?;
         all.insert(format!("figures/{}", chart.stem), numbers);

@@ -315,6 +315,11 @@ fn citation(paper: &PaperInfo) -> String {
     parts.map(|part| part + ".").collect::<Vec<_>>().join(" ")
 }
 
+/// Like [`citation`], as plain text.
+pub(crate) fn plain_citation(manifest: &Manifest) -> String {
+    super::plain::plain_text(&citation(&manifest.paper))
+}
+
 /// A link from a name and an address, an arXiv number or a DOI.
 fn link(name: &str, url: &str) -> String {
     if url.starts_with("https://") || url.starts_with("http://") {

@@ -11,6 +11,19 @@ use crate::names::Names;
 use crate::own_data::comparison::name_series;
 use crate::results::{Report, Results, file_stem};
 
+/// A figure that the manifest does not declare.
+#[derive(Clone, Debug)]
+pub struct Chart {
+    /// The name of its file, without folder and extension.
+    pub stem: String,
+    /// The numbers that it shows.
+    pub rows: Vec<FigureRow>,
+    /// Their arrangement.
+    pub plot: Plot,
+    /// The text below it.
+    pub caption: String,
+}
+
 /// The inputs of a declared figure's plot.
 #[derive(Debug)]
 pub struct PlotSource<'a> {

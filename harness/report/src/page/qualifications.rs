@@ -14,7 +14,7 @@ use crate::results::{JudgedClaim, Results};
 use crate::templates::{self, escape_markdown};
 
 /// The topics that concern a paper's whole run, and that a variant's claims do not decide.
-const WHOLE_RUN: [&str; 4] = ["answer", "statements", "figures", "limits"];
+const WHOLE_RUN: [&str; 3] = ["answer", "statements", "limits"];
 
 /// A marked passage of a page.
 #[derive(Clone, Debug)]
@@ -34,7 +34,7 @@ impl Results<'_> {
         is_variant: bool,
     ) -> Result<Vec<Qualification>, ReportError> {
         let mut all = Vec::new();
-        if self.claims.is_empty() {
+        if self.claims.is_empty() && self.manifest.curves.is_empty() {
             return Ok(all);
         }
         let mut add = |claim: Option<&Claim>, passages: templates::Marked| {
@@ -56,6 +56,9 @@ impl Results<'_> {
         let mut passages = templates::marked("paper.md", data)?;
         if is_variant || self.manifest.has_leaderboard() {
             passages.retain(|(topic, _)| !WHOLE_RUN.contains(&topic.as_str()));
+        }
+        if self.claims.is_empty() {
+            passages.retain(|(topic, _)| topic == "figures");
         }
         add(None, passages);
 

@@ -164,6 +164,7 @@ impl Results<'_> {
                 Verdict::NotReproduced | Verdict::Inconclusive
             )
         });
+        let figures = self.repeated_figures().into_iter();
         FullSizeReport {
             sign: self.answer_sign().to_owned(),
             answer: self.headline(),
@@ -171,6 +172,10 @@ impl Results<'_> {
             track_record: self.track_record(),
             failed: failed.map(str::to_owned).collect(),
             statements: rows.collect(),
+            figures: figures
+                .map(|it| (it.source.to_owned(), it.result()))
+                .collect(),
+            figure_counts: self.describe_figures(),
         }
     }
 }

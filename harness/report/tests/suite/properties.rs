@@ -153,6 +153,7 @@ fn report() -> impl Strategy<Value = Report> {
             cells,
             figures: BTreeMap::from([("e-f".to_owned(), figure)]),
             tables: BTreeMap::from([("e-t".to_owned(), table)]),
+            ..Report::default()
         })
 }
 

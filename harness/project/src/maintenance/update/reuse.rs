@@ -17,7 +17,7 @@ use harness_core::manifest::{ExperimentSpec, Manifest};
 use harness_core::tuning::{FIRST_PILOT, Tuner};
 use harness_core::{Axes, Cell, Size, grid};
 use harness_formats::claims::ordered;
-use harness_report::Report;
+use harness_report::{BandRow, CurveCells, Report};
 
 use super::committed::CommittedReport;
 use crate::records::parts::{MeasurementSeries, PartName, ReportPart, parts};
@@ -45,6 +45,8 @@ pub(super) struct ReusePlan {
     kept: Report,
     /// The tables that the committed report lacks, and that the needed cells would fill only in part.
     omitted: Vec<String>,
+    /// The published curves whose bands are computed from the needed cells.
+    measured_curves: BTreeSet<String>,
     pub(super) needed: BTreeSet<Cell>,
     /// The claims whose own numbers are measured again.
     pub(super) remeasured: BTreeSet<String>,
@@ -81,6 +83,7 @@ impl ReusePlan {
             whole_tests: BTreeSet::new(),
             kept,
             omitted: Vec::new(),
+            measured_curves: BTreeSet::new(),
             needed: missing.clone(),
             remeasured: BTreeSet::new(),
         };
@@ -109,8 +112,61 @@ impl ReusePlan {
         plan.keep_parts(committed, &before, now);
         plan.keep_tables_of_failed_runs(manifest, committed, &missing);
         plan.keep_tables_of_candidates(manifest, committed);
+        plan.keep_bands(manifest, committed, &planned, &missing);
         plan.needed.retain(|cell| planned.contains(cell));
         plan
+    }
+
+    /// Keeps the band of each published curve whose cells and positions are the same. A figure keeps the result of
+    /// version 0.16 unless it has changed, or all its cells run anyway.
+    fn keep_bands(
+        &mut self,
+        manifest: &Manifest,
+        committed: &CommittedReport,
+        planned: &BTreeSet<Cell>,
+        missing: &BTreeSet<Cell>,
+    ) {
+        let report = &committed.report;
+        let mut figures: BTreeMap<&str, Vec<(CurveCells<'_>, BTreeSet<Cell>)>> = BTreeMap::new();
+        for curve in CurveCells::all(manifest, self.size) {
+            let sources = curve.sources.iter();
+            let all = sources.flat_map(|it| cells(manifest, it.experiment, self.size, &it.points));
+            let own = all.filter(|cell| planned.contains(cell)).collect();
+            figures
+                .entry(&curve.curve.source)
+                .or_default()
+                .push((curve, own));
+        }
+
+        for (source, curves) in figures {
+            let is_unchanged = curves.iter().all(|(it, cells)| {
+                let earlier = committed.manifest.curve(&it.curve.id);
+                cells.is_disjoint(missing)
+                    && earlier.is_some_and(|earlier| earlier.data == it.curve.data)
+            });
+            let runs_anyway = curves
+                .iter()
+                .all(|(_, cells)| !cells.is_empty() && cells.is_subset(&self.needed));
+            if is_unchanged
+                && !runs_anyway
+                && let Some(earlier) = report.earlier_result(manifest, source)
+            {
+                self.kept.earlier_figures.insert(source.to_owned(), earlier);
+                continue;
+            }
+
+            for (curve, cells) in curves {
+                if let Some(rows) = report
+                    .bands_of(&curve)
+                    .filter(|_| cells.is_disjoint(missing))
+                {
+                    self.kept.bands.extend(rows.into_iter().cloned());
+                } else {
+                    self.measured_curves.insert(curve.curve.id.clone());
+                    self.needed.extend(cells);
+                }
+            }
+        }
     }
 
     /// Keeps all rows of each test that has the same name, series and controls as before.
@@ -280,6 +336,16 @@ impl ReusePlan {
         report.figures.extend(self.kept.figures.clone());
         report.tables.extend(self.kept.tables.clone());
         report.tables.retain(|name, _| !self.omitted.contains(name));
+
+        report
+            .bands
+            .retain(|row| self.measured_curves.contains(&row.curve));
+        report.bands.extend(self.kept.bands.clone());
+        let position = |row: &BandRow| manifest.curves.iter().position(|it| it.id == row.curve);
+        report.bands.sort_by_key(position);
+        report
+            .earlier_figures
+            .clone_from(&self.kept.earlier_figures);
 
         let rows = self.kept.cells.iter().cloned().chain(report.cells);
         let rows: BTreeMap<Cell, _> = rows.map(|row| (row.cell(slug), row)).collect();

@@ -165,6 +165,11 @@ fn of_report(report: &Report) -> Numbers {
             numbers.extend(of_summary(&format!("tables/{stem}.csv ({labels})"), &row.y));
         }
     }
+
+    for row in &report.bands {
+        let labels = listed(&[&row.curve, &row.definition, &row.series.to_string()]);
+        numbers.insert(format!("x = {} in bands.csv ({labels})", row.x), row.x);
+    }
     numbers
 }
 

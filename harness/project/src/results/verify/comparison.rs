@@ -243,6 +243,7 @@ impl DifferenceLog {
             redact(project, manifest, &committed, &mut results.report);
             results = project.judge(manifest, size, results.report, &context);
         }
+        results.report.keep_earlier_figures(&reported);
         let Some(mut results) = self.numbers(project, &reported, manifest, results, &context)
         else {
             return Ok(());

@@ -12,7 +12,7 @@ use crate::figure::{Plot, Styles};
 use crate::kind::ReportKind;
 use crate::names::{Medium, Names};
 use crate::page::text::{capitalised, list};
-use crate::page::{explain_lines, fill_in_caption, plots};
+use crate::page::{explain_lines, fill_in_caption, plots, published_marks};
 use crate::results::{Results, file_stem};
 use crate::sweep::{Sweep, SweepTable, TunedAxes};
 use crate::table::{DeclaredTable, describe_metrics};
@@ -80,10 +80,14 @@ struct Experiment<'a> {
 impl Experiment<'_> {
     fn figure_caption(&self, figure: &Figure, plot: &Plot, rows: &[FigureRow]) -> String {
         let Self { results, spec, .. } = *self;
+        let curve = results.manifest.curve_of_figure(figure);
+        let published =
+            curve.map(|it| results.describe_curve(it, published_marks(plot)).join(" ") + ".");
         sentences([
             title(&plot.title),
             with_formulas(fill_in_caption(results, &figure.caption).trim()),
             explain_lines(results, spec, figure, rows, Medium::Paper(self.names)),
+            published.unwrap_or_default(),
             self.tuned_values(figure).unwrap_or_default(),
             self.fixed_settings(&self.selected(figure)),
             self.note_on_time(spec.draws_time(figure)),

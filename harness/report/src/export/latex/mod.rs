@@ -32,6 +32,8 @@ pub struct Document {
     parts: Vec<(String, String)>,
     /// The number of parts that were moved to the front.
     leading: usize,
+    /// The indices of the parts that start a page.
+    page_breaks: Vec<usize>,
 }
 
 impl Document {
@@ -41,6 +43,7 @@ impl Document {
             title: text::with_formulas(title),
             parts: Vec::new(),
             leading: 0,
+            page_breaks: Vec::new(),
         }
     }
 
@@ -74,7 +77,7 @@ impl Document {
         let mut files = Files::from([("preamble.tex".to_owned(), PREAMBLE.into())]);
         let mut inputs = String::new();
         for (index, (path, source)) in self.parts.iter().enumerate() {
-            if index > 0 && index % PARTS_PER_FLUSH == 0 {
+            if index > 0 && index % PARTS_PER_FLUSH == 0 || self.page_breaks.contains(&index) {
                 inputs.push_str("\\clearpage\n");
             }
             let _ = writeln!(inputs, "\\input{{{path}}}");

@@ -2,22 +2,21 @@
 
 use harness_formats::error::ReportError;
 
-use super::{Column, Document, Table, escape, escape_with_code_spans};
-use crate::page::{Block, Qualification};
-use crate::results::Results;
+use super::{Column, Document, Table, escape, escape_with_code_spans, file_name};
+use crate::page::{Block, Qualification, plain_citation};
+use crate::results::{Results, file_stem};
 
-/// The topics that have a table, with its caption.
-const TABLES: [(&str, &str); 3] = [
+/// The topics whose tables follow that of the claims, with their captions.
+const TABLES: [(&str, &str); 2] = [
     ("statements", "The paper's statements and our results."),
-    ("figures", "The paper's figures and ours."),
     ("published", "Published and reproduced."),
 ];
 /// The fraction of the line that the columns of such a table share.
 const TABLE_WIDTH: f64 = 0.86;
 
 impl Document {
-    /// Surrounds the table of claims, if there is one, with the answer, the published numbers, the notes on each claim
-    /// and the deviations. A variant has no answer.
+    /// Puts the citation, the answer and the repeated figures before the table of claims. The published numbers, the
+    /// notes on each claim and the deviations follow it. A variant has no answer.
     ///
     /// # Errors
     /// [`ReportError::Template`], which is a bug.
@@ -26,23 +25,35 @@ impl Document {
         results: &Results<'_>,
         is_variant: bool,
     ) -> Result<Self, ReportError> {
-        let Some(index) = self
+        let claims = self
             .parts
             .iter()
-            .position(|(path, _)| path == "tables/claims")
-        else {
+            .position(|(path, _)| path == "tables/claims");
+        if claims.is_none() && results.manifest.curves.is_empty() {
             return Ok(self);
-        };
+        }
         let all = results.qualifications(is_variant)?;
-        let mut later = self.parts.split_off(index);
+        let later = self.parts.split_off(claims.unwrap_or(0));
+        let (repeated, mut later): (Vec<_>, Vec<_>) = later
+            .into_iter()
+            .partition(|(path, _)| shows_published(results, path));
 
+        if results.manifest.is_paper() && !is_variant {
+            self.text("citation", "", &citation(results));
+        }
         let general = all.iter().filter(|it| it.claim.is_none());
         let paragraphs = general.filter_map(|it| match &it.block {
             Block::Paragraph(text) => Some(escape_with_code_spans(text) + "\n\n"),
             Block::Table(_) => None,
         });
         self.text("answer", "", &paragraphs.collect::<String>());
-        self.parts.push(later.remove(0));
+        self.tables_of(&all, "figures", "The paper's figures and ours.");
+        if !repeated.is_empty() {
+            // Otherwise the tables of claims could float in front of the figures.
+            self.parts.extend(repeated);
+            self.page_breaks.push(self.parts.len());
+        }
+        self.parts.extend(claims.map(|_| later.remove(0)));
         for (topic, caption) in TABLES {
             self.tables_of(&all, topic, caption);
         }
@@ -117,4 +128,23 @@ impl Document {
             }
         }
     }
+}
+
+/// Returns the paragraph that names a paper's authors and venue; empty if it has neither.
+fn citation(results: &Results<'_>) -> String {
+    match plain_citation(results.manifest) {
+        text if text.is_empty() => text,
+        text => format!(
+            "\\noindent {}\\par\\medskip\n",
+            escape_with_code_spans(&text)
+        ),
+    }
+}
+
+/// Returns whether the part with this path is a figure with published points.
+fn shows_published(results: &Results<'_>, path: &str) -> bool {
+    results.figure_rows().any(|(spec, figure, _)| {
+        let name = file_name(&file_stem(&spec.name, &figure.id));
+        figure.published.is_some() && path.strip_prefix("figures/") == Some(&name)
+    })
 }

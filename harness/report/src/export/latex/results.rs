@@ -1,6 +1,7 @@
 //! The results of a paper as a LaTeX document, and its tables of claims.
 
 use harness_core::Size;
+use harness_core::claims::{Claim, Finding, Part};
 
 use super::text::with_formulas;
 use super::{Column, Document, Table};
@@ -8,6 +9,9 @@ use crate::kind::PaperReport;
 use crate::page::{text, verdict_word};
 use crate::results::Results;
 use crate::sweep::Sweep;
+
+/// The number of points that the table of tests lists for a published curve.
+const WORST_POINTS: usize = 3;
 
 /// The wording and width of the tables of claims and of tests.
 #[derive(Clone, Copy, Debug)]
@@ -118,6 +122,22 @@ fn claims(results: &Results<'_>, layout: ClaimsLayout) -> Table {
     table
 }
 
+/// Returns the parts of a claim, without all but the worst points of each published curve.
+fn listed_parts<'a>(claim: &Claim, finding: &'a Finding) -> Vec<&'a Part> {
+    let mut listed = Vec::new();
+    for parts in finding.parts.chunk_by(|a, b| a.test == b.test) {
+        let mut parts: Vec<&Part> = parts.iter().collect();
+        let test = claim.test(&parts[0].test);
+        if let Some(curve_match) = test.and_then(|it| it.statistic.curve_match()) {
+            let distance = |part: &Part| curve_match.tolerance.needed_for(part.estimate);
+            parts.sort_by(|a, b| distance(b).total_cmp(&distance(a)));
+            parts.truncate(WORST_POINTS);
+        }
+        listed.extend(parts);
+    }
+    listed
+}
+
 fn tests(results: &Results<'_>, caption: &str) -> Table {
     let header = [
         ("Claim", Column::Left),
@@ -127,9 +147,19 @@ fn tests(results: &Results<'_>, caption: &str) -> Table {
         ("Result", Column::Left),
     ];
 
-    let mut table = Table::new(caption, header);
+    let mut caption = caption.to_owned();
+    if results
+        .judged()
+        .any(|(claim, finding)| listed_parts(claim, finding).len() < finding.parts.len())
+    {
+        caption.extend([format!(
+            " A test of a published curve lists only its {WORST_POINTS} worst points."
+        )]);
+    }
+
+    let mut table = Table::new(&caption, header);
     for (claim, finding) in results.judged() {
-        for part in &finding.parts {
+        for part in listed_parts(claim, finding) {
             let mut name = part.test.clone();
             if !part.group.is_empty() {
                 name.extend([

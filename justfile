@@ -106,6 +106,12 @@ bench-studies *ARGS:
 bench-timing *ARGS:
     python3 reproduce/benchmarks/timing/run.py {{program}} "$@"
 
+# Measure the error rates of the rule for figures
+[private]
+bench-figures:
+    @bash harness/compiled/discard-outdated
+    cargo run --release --example figure-rule
+
 # Compare the search with a dense grid and TPE
 [private]
 bench-search *ARGS:

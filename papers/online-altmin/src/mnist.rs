@@ -33,8 +33,6 @@ enum Method {
     AltminOfflineReleased,
     /// AM-mem with gradient steps on the printed objective.
     AltminMemory,
-    /// `AltminMemory` on a single batch.
-    AltminMemoryOffline,
     Frozen,
     Adam,
     Sgd,
@@ -49,7 +47,6 @@ impl Method {
             Self::AltminOffline => (am_adam(BATCH_SIZE), examples),
             Self::AltminOfflineReleased => (am_adam(examples), examples),
             Self::AltminMemory => (Rule::AmMem(CodeSteps::FULL), BATCH_SIZE),
-            Self::AltminMemoryOffline => (Rule::AmMem(CodeSteps::FULL), examples),
             Self::Frozen => (Rule::Frozen, BATCH_SIZE),
             Self::Adam => (Rule::Adam, BATCH_SIZE),
             Self::Sgd => (Rule::Sgd, BATCH_SIZE),

@@ -119,7 +119,6 @@ fn online_methods_take_batches_of_200_and_halve_their_step_size() {
 fn offline_methods_take_one_step_per_epoch() {
     let mnist = Mnist::new();
     for (method, rule) in [
-        ("altmin-memory-offline", Rule::AmMem),
         ("altmin-offline", Rule::AmAdam(200)),
         ("altmin-offline-released", Rule::AmAdam(EXAMPLES)),
     ] {

@@ -6,7 +6,7 @@ use harness_numerics::elementary::{exp, ln};
 use harness_numerics::normal::normal_vector;
 use harness_numerics::random::{uniform, uniform_below};
 use harness_numerics::statistics::median;
-use kit_nets::{Normalisation, Targets};
+use kit_nets::Targets;
 use kit_training::{Examples, digits};
 use libm::exp2;
 use rand::Rng;
@@ -15,7 +15,7 @@ use serde::Deserialize;
 use crate::criterion::Criterion;
 use crate::kernel::unevenness;
 use crate::methods::{Method, layer_means};
-use crate::network::{Initial as Initialisation, ReluNetwork, Rescaling, outputs, shape};
+use crate::network::{Initial as Initialisation, ReluNetwork, Rescaling};
 use crate::prediction::{from_equal_norms, from_expected_energies};
 use crate::training::{moons, steps_on_batches, steps_to_levels};
 
@@ -172,42 +172,6 @@ impl Experiment for DigitsTraining {
             &mut cell.stream("batches")?,
         );
         cell.scalar("steps", steps as f64)?;
-        Ok(Outcome::Done)
-    }
-}
-
-/// Measures how much `PathCond` changes the outputs on 256 digits, with and without batch
-/// normalisation.
-#[derive(Debug, Deserialize)]
-#[serde(deny_unknown_fields, rename_all = "kebab-case")]
-pub(crate) struct BatchNormInvariance {
-    width: BoundedInt<1, 1000>,
-    batch_norm: bool,
-}
-
-impl Experiment for BatchNormInvariance {
-    fn datasets(&self) -> Vec<&'static str> {
-        vec!["digits"]
-    }
-
-    fn run(&self, cell: &CellContext<'_>) -> CellResult {
-        let [images, _] = digits(cell.dataset("digits")?, 256, &mut cell.stream("data")?);
-        let widths = digits_widths(self.width.size());
-        let mut rng = cell.stream("networks")?;
-        let mut network = ReluNetwork::random(&widths, Initialisation::Uniform, 1.0, &mut rng);
-        for ranges in network.shape.parameter_ranges() {
-            network.parameters[ranges.bias.clone()].fill(0.0);
-        }
-        let rescaled = network.rescaled(&Criterion::of(&network).path_cond());
-
-        let normalisation = Normalisation {
-            floor: 1e-5,
-            affine: false,
-        };
-        let shape = shape(&widths, self.batch_norm.then_some(normalisation));
-        let [before, after] =
-            [network, rescaled].map(|network| outputs(&shape, &network.parameters, &images.inputs));
-        cell.scalar("output-change", relative_change(&before, &after))?;
         Ok(Outcome::Done)
     }
 }
@@ -509,41 +473,6 @@ impl Experiment for PredictedRescaling {
         }
 
         cell.scalar("prediction-error", relative_change(&measured, &predicted))?;
-        Ok(Outcome::Done)
-    }
-}
-
-/// Records the predicted and measured rescaling by layer, for a network like the two-moons one.
-#[derive(Debug, Deserialize)]
-#[serde(deny_unknown_fields, rename_all = "kebab-case")]
-pub(crate) struct RescalingByLayer {
-    width: BoundedInt<1, 1000>,
-    hidden_layers: BoundedInt<1, 100>,
-}
-
-impl Experiment for RescalingByLayer {
-    fn run(&self, cell: &CellContext<'_>) -> CellResult {
-        let mut widths = vec![self.width.size(); self.hidden_layers.size() + 2];
-        widths[0] = 2;
-        widths[self.hidden_layers.size() + 1] = 2;
-        let initial = Initialisation::Uniform;
-        let network = ReluNetwork::random(&widths, initial, 1.0, &mut cell.stream("networks")?);
-
-        let measured = layer_means(&Criterion::of(&network).converged());
-        let expected = from_expected_energies(&widths, initial, 1.0);
-        let equal = from_equal_norms(&widths, initial);
-
-        for layer in cell.checkpoints() {
-            let index = *layer as usize;
-            cell.at(
-                *layer,
-                &[
-                    ("measured", measured[index]),
-                    ("expected-energies", expected[index]),
-                    ("equal-norms", equal[index]),
-                ],
-            )?;
-        }
         Ok(Outcome::Done)
     }
 }

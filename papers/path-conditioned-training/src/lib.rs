@@ -12,8 +12,8 @@ pub mod training;
 use harness_cell::{Paper, Runner};
 
 use crate::experiments::{
-    BatchNormInvariance, DigitsTraining, KernelUnevenness, MoonsTraining, PredictedRescaling,
-    RescalingByLayer, RescalingByShape, SolverAccuracy,
+    DigitsTraining, KernelUnevenness, MoonsTraining, PredictedRescaling, RescalingByShape,
+    SolverAccuracy,
 };
 
 /// The paper's manifest and experiments.
@@ -23,12 +23,10 @@ pub static PAPER: Paper = Paper {
     experiments: &[
         Runner::of::<MoonsTraining>("moons"),
         Runner::of::<DigitsTraining>("digits"),
-        Runner::of::<BatchNormInvariance>("batch-norm"),
         Runner::of::<KernelUnevenness>("kernels"),
         Runner::of::<SolverAccuracy>("solvers"),
         Runner::of::<RescalingByShape>("shapes"),
         Runner::of::<PredictedRescaling>("random-networks"),
-        Runner::of::<RescalingByLayer>("layers"),
     ],
     checks: &[],
 };

@@ -3,7 +3,7 @@
 use harness_numerics::elementary::exp;
 use harness_numerics::random::shuffle;
 use harness_numerics::real::Real;
-use kit_nets::{Activation, Layer, Network, Normalisation, Workspace};
+use kit_nets::{Activation, Layer, Network, Workspace};
 use rand::Rng;
 use serde::Deserialize;
 
@@ -33,13 +33,13 @@ impl Initial {
 }
 
 /// Builds affine layers with the given widths, with ReLU activations and biases in all but the
-/// last. The optional normalisation precedes each ReLU.
-pub fn shape<T: Real>(widths: &[usize], normalisation: Option<Normalisation<T>>) -> Network<T> {
+/// last.
+pub fn shape<T: Real>(widths: &[usize]) -> Network<T> {
     let last = widths.len() - 1;
     let layers = (1..=last).map(|index| Layer {
         outputs: widths[index],
         bias: index < last,
-        normalisation: if index < last { normalisation } else { None },
+        normalisation: None,
         activation: if index < last {
             Activation::Relu {
                 slope_at_zero: T::ZERO,
@@ -49,13 +49,6 @@ pub fn shape<T: Real>(widths: &[usize], normalisation: Option<Normalisation<T>>)
         },
     });
     Network::new(widths[0], layers.collect())
-}
-
-/// Returns a network's outputs on a batch.
-pub fn outputs(shape: &Network<f64>, parameters: &[f64], inputs: &[f64]) -> Vec<f64> {
-    let mut workspace = Workspace::default();
-    shape.forward(parameters, inputs, &mut workspace);
-    workspace.outputs().to_vec()
 }
 
 /// A ReLU network with its parameters. Layers are numbered from 1, and layer 0 is the input.
@@ -72,7 +65,7 @@ pub struct ReluNetwork {
 impl ReluNetwork {
     /// Draws the parameters and multiplies them by `scale`.
     pub fn random(widths: &[usize], initial: Initial, scale: f64, rng: &mut impl Rng) -> Self {
-        let shape = shape(widths, None);
+        let shape = shape(widths);
         let mut parameters = match initial {
             Initial::Uniform => shape.uniform(rng),
             Initial::He => shape.normal(2.0, rng),
@@ -159,6 +152,8 @@ impl ReluNetwork {
 
     /// Returns the outputs on a batch.
     pub fn outputs(&self, inputs: &[f64]) -> Vec<f64> {
-        outputs(&self.shape, &self.parameters, inputs)
+        let mut workspace = Workspace::default();
+        self.shape.forward(&self.parameters, inputs, &mut workspace);
+        workspace.outputs().to_vec()
     }
 }

@@ -43,7 +43,7 @@ pub fn steps_to_levels(
     levels: &[f64],
     max_steps: u64,
 ) -> Vec<u64> {
-    let network = shape(&start.widths, None);
+    let network = shape(&start.widths);
     let mut parameters = to_f32(&start.parameters);
     let mut gradient = vec![0.0; parameters.len()];
     let mut workspace = Workspace::default();
@@ -82,7 +82,7 @@ pub fn steps_on_batches(
     max_steps: u64,
     rng: &mut impl Rng,
 ) -> u64 {
-    let network = shape(&start.widths, None);
+    let network = shape(&start.widths);
     let mut parameters = to_f32(&start.parameters);
     let batches = Batches::with_replacement(examples.rows(), 32);
     let mut training = Training::new(&network, examples, batches);

@@ -1,14 +1,11 @@
-//! The size of the rescaling, its predictions and its effect under batch normalisation.
+//! The size of the rescaling, and its predictions.
 
 use harness_numerics::kernels::norm;
 use harness_numerics::random::unit;
-use harness_testkit::conformance::dataset;
 use harness_testkit::{Cells, near};
-use kit_nets::Normalisation;
-use kit_training::digits;
 use path_conditioned_training::PAPER;
 use path_conditioned_training::criterion::Criterion;
-use path_conditioned_training::network::{Initial, ReluNetwork, Rescaling, outputs, shape};
+use path_conditioned_training::network::{Initial, ReluNetwork, Rescaling};
 use path_conditioned_training::prediction::{from_equal_norms, from_expected_energies};
 
 use super::{INITIALISATIONS, draw_widths, mean, relative_error};
@@ -89,57 +86,5 @@ fn the_prediction_error_is_relative_to_the_measured_layer_means() {
             .run("random-networks", &axes, &[])
             .value("prediction-error");
         near(&[found], &[relative_error(&predicted, &measured)], 1e-4);
-    }
-}
-
-#[test]
-fn each_hidden_layer_is_recorded_beside_its_predictions() {
-    let cells = cells();
-    let (widths, initial) = ([2, 9, 9, 9, 2], Initial::Uniform);
-    let network = ReluNetwork::random(&widths, initial, 1.0, &mut cells.stream("networks"));
-
-    let metrics = cells.run("layers", "width=9 hidden-layers=3", &[1, 2, 3]);
-    for (metric, z) in [
-        ("measured", layer_means(&network)),
-        (
-            "expected-energies",
-            from_expected_energies(&widths, initial, 1.0),
-        ),
-        ("equal-norms", from_equal_norms(&widths, initial)),
-    ] {
-        for layer in 1..=3 {
-            metrics.assert_at(layer, metric, z[layer as usize]);
-        }
-    }
-}
-
-#[test]
-fn the_outputs_change_only_under_batch_normalisation() {
-    let cells = Cells::new(&PAPER)
-        .with_dataset(dataset("digits"))
-        .with_tolerance(0.0, 1e-12);
-    let [images, _] = digits(&dataset("digits"), 256, &mut cells.stream("data"));
-    let widths = [64, 7, 7, 7, 10];
-    let rng = &mut cells.stream("networks");
-    let mut network = ReluNetwork::random(&widths, Initial::Uniform, 1.0, rng);
-    for ranges in network.shape.parameter_ranges() {
-        network.parameters[ranges.bias.clone()].fill(0.0);
-    }
-
-    let normalisation = Normalisation {
-        floor: 1e-5,
-        affine: false,
-    };
-    let normalised = shape(&widths, Some(normalisation));
-    let logits = |network: &ReluNetwork| outputs(&normalised, &network.parameters, &images.inputs);
-    let rescaled = network.rescaled(&Criterion::of(&network).path_cond());
-    let change = relative_error(&logits(&rescaled), &logits(&network));
-    assert!(change > 0.01);
-
-    for (batch_norm, expected) in [(true, change), (false, 0.0)] {
-        let axes = format!("width=7 batch-norm={batch_norm}");
-        cells
-            .run("batch-norm", &axes, &[])
-            .assert("output-change", expected);
     }
 }

@@ -36,7 +36,7 @@ struct Model {
 impl Model {
     fn new(start: &ReluNetwork) -> Self {
         Self {
-            shape: shape(&start.widths, None),
+            shape: shape(&start.widths),
             parameters: single(&start.parameters),
             workspace: Workspace::default(),
         }

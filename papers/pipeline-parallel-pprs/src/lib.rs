@@ -26,10 +26,8 @@ pub static PAPER: Paper = Paper {
         Runner::of::<cone::TimeToAccuracy>("cone"),
         Runner::of::<regression::EqualTimeComparison>("regression"),
         Runner::of::<decay::DecayingSteps>("decaying-regression"),
-        Runner::of::<regression::SmoothingBounds>("smoothing"),
         Runner::of::<deep_nets::LossAtBudget>("deep-nets"),
         Runner::of::<adversarial::AttackSearch>("adversarial"),
-        Runner::of::<pprs::ScheduleCheck>("schedule"),
     ],
     checks: statistics::CUSTOM_STATISTICS,
 };

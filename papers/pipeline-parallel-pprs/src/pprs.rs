@@ -5,12 +5,9 @@
 //! A function is split by layer across Δ stages. A stage processes one example, forward or
 //! backward, per tick, and a new example can enter at every tick.
 
-use harness_cell::ranges::BoundedInt;
-use harness_cell::{CellContext, CellResult, Experiment, Outcome};
 use harness_numerics::kernels::vectorised_call;
 use harness_numerics::real::Real;
 use kit_optimisers::Nesterov;
-use serde::Deserialize;
 
 /// The state of PPRS.
 #[derive(Clone, Debug)]
@@ -178,26 +175,4 @@ pub fn simulated_ticks(examples: u64, stages: usize) -> u64 {
         free_from.reverse();
     }
     free_from.into_iter().max().unwrap_or(0)
-}
-
-/// Checks the tick formula against a simulated schedule, and measures the pipeline's speed-up.
-#[derive(Debug, Deserialize)]
-#[serde(deny_unknown_fields, rename_all = "kebab-case")]
-pub(crate) struct ScheduleCheck {
-    examples: BoundedInt<1, 10_000>,
-    stages: BoundedInt<1, 10_000>,
-}
-
-impl Experiment for ScheduleCheck {
-    fn run(&self, cell: &CellContext<'_>) -> CellResult {
-        let (examples, stages) = (*self.examples, *self.stages);
-        let ticks = |examples| simulated_ticks(examples, stages as usize);
-        let largest = (1..=examples)
-            .map(|count| ticks(count).abs_diff(sweep_ticks(count, stages)))
-            .max()
-            .unwrap_or(0) as f64;
-        let speed_up = (examples * ticks(1)) as f64 / ticks(examples) as f64;
-        cell.scalars(&[("difference", largest), ("speed-up", speed_up)])?;
-        Ok(Outcome::Done)
-    }
 }

@@ -2,7 +2,7 @@
 
 use std::array::from_fn;
 
-use harness_cell::ranges::{BoundedInt, Positive};
+use harness_cell::ranges::BoundedInt;
 use harness_cell::{AxisError, CellContext, CellError, CellResult, Experiment, Outcome};
 use harness_numerics::kernels::{
     axpy, matrix_vector, norm, squared_norm, transposed_vector, vectorised_call,
@@ -351,46 +351,4 @@ fn polyak(f: &mut Regression, sweeps: u64, cell: &CellContext<'_>) -> Result<f64
         axpy(-step_size, &gradient, &mut point);
     }
     Ok(min.min(f.value(&point)))
-}
-
-/// Measures the bias of the smoothed function and the variation of its gradient, at the sharp
-/// minimum of a random regression problem. Both are fractions of their theoretical bounds.
-#[derive(Debug, Deserialize)]
-#[serde(deny_unknown_fields, rename_all = "kebab-case")]
-pub(crate) struct SmoothingBounds {
-    dimension: BoundedInt<1, 100>,
-    draws: BoundedInt<1, 100_000>,
-    /// The noise radius, as a multiple of the γ in the bounds.
-    excess: Option<Positive>,
-}
-
-impl Experiment for SmoothingBounds {
-    fn run(&self, cell: &CellContext<'_>) -> CellResult {
-        let dimension = self.dimension.size();
-        let mut instance = cell.stream("instance")?;
-        let mut f = Regression::draw(Error::Largest, 3 * dimension, dimension, &mut instance);
-        let radius = self.excess.map_or(1.0, Positive::get);
-        let weight = 1.0 / self.draws.get() as f64;
-        let solution = f.solution.clone();
-        let mut noise = vec![0.0; self.draws.size() * dimension];
-        fill_normal(&mut cell.stream("noise")?, &mut noise);
-
-        let mut bias = 0.0;
-        let mut gradient_change = vec![0.0; dimension];
-        let mut point = solution.clone();
-        for noise in noise.chunks_exact(dimension) {
-            // Evaluate at θ* + γX, and at a point at distance γ = 1 from it.
-            point.copy_from_slice(&solution);
-            axpy(radius, noise, &mut point);
-            bias += weight * f.value(&point);
-            f.add_subgradient(&point, -weight, &mut gradient_change);
-            axpy(1.0, &solution, &mut point);
-            f.add_subgradient(&point, weight, &mut gradient_change);
-        }
-
-        let bias = bias / (dimension as f64).sqrt();
-        // `lift` is the bias, and `turn` the change of the gradient.
-        cell.scalars(&[("lift", bias), ("turn", norm(&gradient_change))])?;
-        Ok(Outcome::Done)
-    }
 }

@@ -262,7 +262,7 @@ fn the_gradient_of_a_deep_net_is_that_of_its_loss() {
 fn nonsense_is_refused_by_name() {
     let invalid_counts: &[f64] = &[-1.0, 0.0, 1.5, 1e12];
     let mut table: Vec<(&str, &[f64])> = vec![("condition", &[0.0, 1.0, 1e7])];
-    let counts = "sweeps links stages dimension rows budget samples examples draws";
+    let counts = "sweeps links stages dimension rows budget samples";
     table.extend(counts.split_whitespace().map(|axis| (axis, invalid_counts)));
     table.push(("smallest-step", &[-1.0, 0.0]));
     table.push(("settings", &[0.0, 17.0, 63.5]));

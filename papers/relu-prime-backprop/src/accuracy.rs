@@ -8,8 +8,8 @@ use harness_numerics::kernels::widest_call;
 use harness_numerics::real::Real;
 use kit_nets::Targets;
 use kit_optimisers::{Adam, Betas, descend};
-use kit_tables::{Labelled, shuffled};
-use kit_training::{Batch, Batches, Examples};
+use kit_tables::Labelled;
+use kit_training::{Batch, Batches, Examples, digits};
 use rand_chacha::ChaCha8Rng;
 use serde::Deserialize;
 
@@ -19,6 +19,7 @@ use crate::training::STEP_SIZE;
 use crate::zeros::Draw as WeightDistribution;
 
 const ADAM_STEP_SIZE: f64 = 0.003;
+const TRAINING_IMAGES: usize = 1000;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "kebab-case")]
@@ -29,49 +30,6 @@ enum Method {
     BatchNorm,
 }
 
-/// The hidden layers.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize)]
-#[serde(rename_all = "kebab-case")]
-enum HiddenLayers {
-    /// Two layers of 32 units.
-    #[default]
-    Small,
-    /// Three layers of 96 units.
-    Medium,
-    /// Three layers of 256 units, as in the authors' network.
-    Large,
-}
-
-impl HiddenLayers {
-    /// Returns the width in blocks of 32 units, and the number of layers.
-    const fn blocks_and_depth(self) -> [usize; 2] {
-        match self {
-            Self::Small => [1, 2],
-            Self::Medium => [3, 3],
-            Self::Large => [8, 3],
-        }
-    }
-}
-
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize)]
-#[serde(rename_all = "kebab-case")]
-enum Images {
-    #[default]
-    Digits,
-    #[serde(rename = "mnist-10k")]
-    Mnist,
-}
-
-impl Images {
-    /// Returns the dataset's name, its maximum pixel value and the number of training images.
-    const fn properties(self) -> (&'static str, f64, usize) {
-        match self {
-            Self::Digits => ("digits", 16.0, 1000),
-            Self::Mnist => ("mnist-10k", 1.0, 8000),
-        }
-    }
-}
-
 /// A set-up that trains a network on images of digits.
 #[derive(Clone, Copy, Debug, Deserialize)]
 #[serde(rename_all = "kebab-case")]
@@ -80,10 +38,6 @@ pub(crate) struct TrainingSetup {
     /// The precision of the forward pass.
     bits: Bits,
     steps: BoundedInt<0, 10_000_000>,
-    #[serde(default)]
-    hidden: HiddenLayers,
-    #[serde(default)]
-    images: Images,
     /// A multiplier for the default step size, which is 0.003 for Adam and 0.1 otherwise.
     step_factor: Option<Positive>,
 }
@@ -152,9 +106,8 @@ impl TrainingSetup {
             targets: Targets::Classes(&images[part].classes),
         });
 
-        let size = self.hidden.blocks_and_depth();
         let normalised = self.method == Method::BatchNorm;
-        let mut model = Model::sized(arithmetic, training_set.width, normalised, size);
+        let mut model = Model::new(arithmetic, training_set.width, normalised);
         let parameters = WeightDistribution::Fine.parameters(&model.shape, &mut streams.start);
         let mut parameters: Vec<_> = parameters.into_iter().map(A::Number::from_f64).collect();
 
@@ -205,16 +158,15 @@ impl Shared for TrainingSetup {
     type Made = ImagesAndBaseline;
 
     fn datasets(&self) -> Vec<&'static str> {
-        vec![self.images.properties().0]
+        vec!["digits"]
     }
 
     fn make(&self, setup: &Setup<'_, '_>) -> Result<ImagesAndBaseline, CellError> {
-        let (name, max_pixel, training_count) = self.images.properties();
-        let all = Labelled::of(setup.dataset(name)?, max_pixel);
-        let order = shuffled(all.rows(), &mut setup.stream("data")?);
-        let (training_rows, test_rows) = order.split_at(training_count);
-        let images = [training_rows, test_rows].map(|rows| all.select(rows));
-
+        let images = digits(
+            setup.dataset("digits")?,
+            TRAINING_IMAGES,
+            &mut setup.stream("data")?,
+        );
         let streams = Streams {
             start: setup.stream("start")?,
             batches: setup.stream("batches")?,

@@ -28,7 +28,6 @@ pub static PAPER: Paper = Paper {
         Runner::of::<zeros::ZeroCount>("zeros"),
         Runner::with_setup::<mnist_zeros::TrainingImages, mnist_zeros::MnistZeros>("mnist-hits"),
         Runner::with_setup::<accuracy::TrainingSetup, accuracy::Accuracy>("accuracy"),
-        Runner::of::<training::SingleZeroEffect>("one-zero"),
     ],
     checks: &[],
 };

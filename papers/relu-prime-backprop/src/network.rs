@@ -26,7 +26,7 @@ use crate::zeros::{Pixels, count_small};
 
 /// The dimension d of the synthetic images.
 const INPUTS: usize = 16;
-/// The width of the small network's hidden layers. Larger networks use multiples of it.
+/// The width of the hidden layers.
 pub const HIDDEN: usize = 32;
 const CLASSES: usize = 10;
 /// The batch size B.
@@ -48,7 +48,7 @@ pub struct Model<A: Arithmetic> {
     /// The inputs of each hidden layer's ReLU: z, or the normalised z.
     pub arguments: Vec<Vec<A::Number>>,
     /// √(variance + 10⁻⁵) of each unit's z, by layer.
-    deviations: Vec<Vec<[A::Number; HIDDEN]>>,
+    deviations: [[A::Number; HIDDEN]; 2],
     gradient: Vec<A::Number>,
     /// Buffers for the backward pass.
     buffers: [Vec<A::Number>; 3],
@@ -152,26 +152,16 @@ impl<A: Arithmetic> Model<A> {
 
     /// Creates the network [d, 32, 32, 10]. The parameters are passed to each forward pass.
     pub fn new(arithmetic: A, inputs: usize, normalised: bool) -> Self {
-        Self::sized(arithmetic, inputs, normalised, [1, 2])
-    }
-
-    /// Creates a network with `depth` hidden layers of `blocks` × 32 units.
-    pub fn sized(
-        arithmetic: A,
-        inputs: usize,
-        normalised: bool,
-        [blocks, depth]: [usize; 2],
-    ) -> Self {
-        let widths = [vec![inputs], vec![blocks * HIDDEN; depth], vec![CLASSES]].concat();
+        let widths = [inputs, HIDDEN, HIDDEN, CLASSES];
         Self {
             arithmetic,
             normalised,
             shape: Network::dense(&widths, Activation::Identity),
             rounded_parameters: Vec::new(),
             inputs: Inputs::default(),
-            values: vec![Vec::new(); depth + 2],
-            arguments: vec![Vec::new(); depth],
-            deviations: vec![vec![[A::Number::ONE; HIDDEN]; blocks]; depth],
+            values: vec![Vec::new(); 4],
+            arguments: vec![Vec::new(); 2],
+            deviations: [[A::Number::ONE; HIDDEN]; 2],
             gradient: Vec::new(),
             buffers: Default::default(),
         }
@@ -216,7 +206,7 @@ pub enum Rule {
 pub struct AtZero<T> {
     /// The rule that applies s.
     pub rule: Rule,
-    /// The values s, by layer. They are repeated in larger networks.
+    /// The values s, by layer.
     pub slopes: [[T; HIDDEN]; 2],
 }
 
@@ -231,7 +221,7 @@ impl<T: Real> AtZero<T> {
     #[inline(always)]
     fn backward(&self, layer: usize, arguments: &[T], upstream: &mut [T]) {
         let (blocks, _) = upstream.as_chunks_mut::<HIDDEN>();
-        let kink_slopes = self.slopes[layer % 2];
+        let kink_slopes = self.slopes[layer];
         for (upstream, arguments) in blocks.iter_mut().zip(arguments.as_chunks::<HIDDEN>().0) {
             for ((derivative, z), s) in upstream.iter_mut().zip(arguments).zip(&kink_slopes) {
                 let at_zero = match self.rule {
@@ -272,55 +262,43 @@ pub fn relu<T: Real>(values: &mut [T]) {
 }
 
 /// Computes z ← R(R(z − R(mean))/√(variance + 10⁻⁵)) for every unit, where R is the format's
-/// rounding. The square roots are written to `deviations`, which has as many blocks as a row of z.
+/// rounding. The square roots are written to `deviations`.
 #[inline(always)]
 fn normalise<A: Arithmetic>(
     arithmetic: A,
-    blocks: &mut [[A::Number; HIDDEN]],
-    deviations: &mut [[A::Number; HIDDEN]],
+    rows: &mut [[A::Number; HIDDEN]],
+    deviations: &mut [A::Number; HIDDEN],
 ) {
-    let step = deviations.len();
     let epsilon = A::Number::from_f64(1e-5);
     let round = |value| arithmetic.kept(value);
-    for (block, out) in deviations.iter_mut().enumerate() {
-        let rows = || blocks[block..].iter().step_by(step);
-        let means = column_means(rows(), rows(), |z, _| z);
-        let variances = column_means(rows(), repeat(&means), |z, mean| (z - mean) * (z - mean));
-        let deviations = zip_map(&variances, &[epsilon; HIDDEN], |a, b| (a + b).sqrt());
+    let means = column_means(rows.iter(), rows.iter(), |z, _| z);
+    let variances = column_means(rows.iter(), repeat(&means), |z, mean| {
+        (z - mean) * (z - mean)
+    });
+    *deviations = zip_map(&variances, &[epsilon; HIDDEN], |a, b| (a + b).sqrt());
 
-        for row in blocks[block..].iter_mut().step_by(step) {
-            let centred = zip_map(row, &means, |z, mean| round(z - round(mean)));
-            *row = zip_map(&centred, &deviations, |z, deviation| round(z / deviation));
-        }
-        *out = deviations;
+    for row in rows {
+        let centred = zip_map(row, &means, |z, mean| round(z - round(mean)));
+        *row = zip_map(&centred, deviations, |z, deviation| round(z / deviation));
     }
 }
 
 /// Backpropagates from the normalised z to z.
 #[inline(always)]
-fn denormalise<T: Real>(
-    deviations: &[[T; HIDDEN]],
-    z: &[[T; HIDDEN]],
-    upstream: &mut [[T; HIDDEN]],
-) {
-    let step = deviations.len();
-    for (block, deviations) in deviations.iter().enumerate() {
-        let rows = || z[block..].iter().step_by(step);
-        let before = || upstream[block..].iter().step_by(step);
-        let mean_gradient = column_means(before(), rows(), |derivative, _| derivative);
-        let projection = column_means(before(), rows(), |derivative, z| derivative * z);
+fn denormalise<T: Real>(deviations: &[T; HIDDEN], z: &[[T; HIDDEN]], upstream: &mut [[T; HIDDEN]]) {
+    let mean_gradient = column_means(upstream.iter(), z.iter(), |derivative, _| derivative);
+    let projection = column_means(upstream.iter(), z.iter(), |derivative, z| derivative * z);
 
-        for (upstream, row) in upstream[block..].iter_mut().step_by(step).zip(rows()) {
-            let parallel = zip_map(row, &projection, |z, projection| z * projection);
-            let rest = zip_map(
-                &zip_map(upstream, &mean_gradient, |a, b| a - b),
-                &parallel,
-                |a, b| a - b,
-            );
-            *upstream = zip_map(&rest, deviations, |derivative, deviation| {
-                derivative / deviation
-            });
-        }
+    for (upstream, row) in upstream.iter_mut().zip(z) {
+        let parallel = zip_map(row, &projection, |z, projection| z * projection);
+        let rest = zip_map(
+            &zip_map(upstream, &mean_gradient, |a, b| a - b),
+            &parallel,
+            |a, b| a - b,
+        );
+        *upstream = zip_map(&rest, deviations, |derivative, deviation| {
+            derivative / deviation
+        });
     }
 }
 
@@ -395,11 +373,11 @@ mod tests {
 
     #[test]
     fn backpropagation_is_the_slope_of_the_loss() {
-        for (normalised, size) in [(false, [1, 2]), (true, [1, 2]), (true, [2, 3])] {
+        for normalised in [false, true] {
             let mut rng = ChaCha8Rng::seed_from_u64(3);
             let examples = task(8, Pixels::Grey, &mut rng);
             let targets = Targets::Classes(&examples.classes);
-            let mut model = Model::sized(Double, INPUTS, normalised, size);
+            let mut model = Model::new(Double, INPUTS, normalised);
             let parameters = Draw::Fine.parameters(&model.shape, &mut rng);
             let at_zero = AtZero::all(Rule::Chain, 0.0);
             model.forward(&parameters, &examples.inputs);

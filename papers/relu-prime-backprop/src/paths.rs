@@ -131,8 +131,7 @@ impl NetworkLoss {
         let total = losses.reduce(Number::plus);
         let value = total.map_or(0.0, Number::value);
 
-        let overwrites = false;
-        let adjoints = tape.sweep(overwrites).chunks(FIRST_WIDTH);
+        let adjoints = tape.sweep().chunks(FIRST_WIDTH);
         let mut gradient = [0.0; FIRST_WIDTH * INPUTS];
         for (inputs, adjoints) in self.inputs.iter().zip(adjoints) {
             for (row, adjoint) in gradient.chunks_exact_mut(INPUTS).zip(adjoints) {

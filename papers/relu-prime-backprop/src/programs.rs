@@ -141,9 +141,8 @@ impl Tape {
 
     /// Returns the derivatives of the last step with respect to every step, and clears the tape.
     ///
-    /// The contributions of a step that is used several times are summed. If `overwrites` is true,
-    /// only one of them is kept.
-    pub(crate) fn sweep(&mut self, overwrites: bool) -> &[f64] {
+    /// The contributions of a step that is used several times are summed.
+    pub(crate) fn sweep(&mut self) -> &[f64] {
         let count = self.steps.take() as usize;
         let adjoints = &mut self.adjoints;
         adjoints.clear();
@@ -152,12 +151,7 @@ impl Tape {
 
         for (step, earlier, derivative) in self.uses.get_mut().drain(..).rev() {
             let contribution = adjoints[step as usize] * derivative;
-            let total = &mut adjoints[earlier as usize];
-            *total = if overwrites {
-                contribution
-            } else {
-                *total + contribution
-            };
+            adjoints[earlier as usize] += contribution;
         }
         adjoints
     }
@@ -234,9 +228,6 @@ pub(crate) struct RandomPrograms {
     slope_at_zero: Finite,
     /// The point at which the programs are differentiated.
     point: NonNegative,
-    /// Whether the reverse sweep overwrites contributions instead of summing them.
-    #[serde(default)]
-    overwrites: bool,
 }
 
 /// Returns the largest deviation from the derivatives at 0 that follow analytically from the chain
@@ -285,7 +276,7 @@ impl Experiment for RandomPrograms {
 
             if number < COMPARED_PROGRAMS {
                 program.run(rewritten, tape.record(point), s);
-                let derivative = tape.sweep(self.overwrites)[0];
+                let derivative = tape.sweep()[0];
                 mode_gap = mode_gap.max((derivative - other).abs() / (1.0 + other.abs()));
             }
         }

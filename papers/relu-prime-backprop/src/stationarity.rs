@@ -446,7 +446,7 @@ mod tests {
                 };
                 let gradient = regression.gradient(&(0..1), &parameters);
                 program.loss(&parameters.map(|value| tape.record(value)), point);
-                let mut pairs = gradient.iter().zip(tape.sweep(false));
+                let mut pairs = gradient.iter().zip(tape.sweep());
                 let is_same = pairs.all(|(a, b)| (a - b).abs() < 1e-15);
                 assert!(is_same, "{program:?}: {parameters:?}, {point:?}");
             }

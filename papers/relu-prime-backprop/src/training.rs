@@ -1,5 +1,4 @@
-//! The effect of ReLU′(0) on training: twin runs that differ only in it, and the effect of a single
-//! zero.
+//! The effect of ReLU′(0) on training: twin runs that differ only in it.
 
 use harness_cell::ranges::BoundedInt;
 use harness_cell::{CellContext, CellError, CellResult, Experiment, Outcome};
@@ -165,54 +164,6 @@ impl<const SHARES_BACKWARD: bool> Experiment for Twins<SHARES_BACKWARD> {
             // log₂ of the number of pre-activations computed until the twins differ.
             ("doublings", libm::log2(steps * (2 * HIDDEN * BATCH) as f64)),
             ("zeros", zeros),
-        ])?;
-        Ok(Outcome::Done)
-    }
-}
-
-// ── A single zero (E7) ───────────────────────────────────────────────────────────────────────────
-
-/// Measures how much the published rule magnifies a single exact zero.
-#[derive(Debug, Deserialize)]
-#[serde(deny_unknown_fields, rename_all = "kebab-case")]
-pub(crate) struct SingleZeroEffect {
-    examples: BoundedInt<1, 100_000>,
-}
-
-impl Experiment for SingleZeroEffect {
-    fn run(&self, cell: &CellContext<'_>) -> CellResult {
-        let mut data = cell.stream("data")?;
-        let mut start = cell.stream("start")?;
-        let examples = task(self.examples.size(), Pixels::Grey, &mut data);
-        let batch_norm = false;
-        let mut model = Model::new(Double, examples.width, batch_norm);
-        let mut parameters = WeightDistribution::Fine.parameters(&model.shape, &mut start);
-
-        // Make the second layer's first unit exactly 0 on the first example.
-        let bias = model.shape.parameter_ranges()[1].bias.start;
-        parameters[bias] = 0.0;
-        model.forward(&parameters, &examples.inputs);
-        parameters[bias] = -model.arguments[1][0];
-        model.forward(&parameters, &examples.inputs);
-
-        let targets = Targets::Classes(&examples.classes);
-        let plain = model
-            .backward(targets, &AtZero::all(Rule::Chain, 0.0))
-            .to_vec();
-        let [published, chain] = [Rule::Published, Rule::Chain].map(|rule| {
-            let gradient = model.backward(targets, &AtZero::all(rule, 1.0));
-            gradient
-                .iter()
-                .zip(&plain)
-                .map(|(a, b)| a - b)
-                .collect::<Vec<f64>>()
-        });
-
-        let magnification = norm(&published) / norm(&chain);
-        // The derivative with respect to the bias is the upstream derivative g.
-        cell.scalars(&[
-            ("magnification", magnification),
-            ("over-predicted", magnification * chain[bias].abs()),
         ])?;
         Ok(Outcome::Done)
     }

@@ -59,13 +59,12 @@ fn a_wrong_derivative_lies_beyond_both_one_sided_derivatives() {
 
 #[test]
 fn beside_the_kink_every_program_gives_the_derivative() {
-    let axes = "count=50 width=3 hidden-layers=2 slope-at-zero=0.3 point=0.37 overwrites=true";
-    let metrics = Cells::new(&PAPER).run("programs", axes, &[]);
+    let axes = "count=50 width=3 hidden-layers=2 slope-at-zero=0.3 point=0.37";
+    let metrics = Cells::new(&PAPER)
+        .with_tolerance(0.0, 1e-12)
+        .run("programs", axes, &[]);
     metrics.assert("outside", 0.0);
     metrics.assert("changed", 0.0);
     metrics.assert("table-gap", 0.7);
-    assert!(
-        metrics.value("mode-gap") > 0.1,
-        "an overwriting sweep is detected"
-    );
+    metrics.assert("mode-gap", 0.0);
 }

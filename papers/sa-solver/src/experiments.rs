@@ -288,8 +288,6 @@ pub(crate) struct SamplingDistance {
     mode: SolverVariant,
     #[serde(default)]
     prediction: Prediction,
-    #[serde(default)]
-    full_order: bool,
     /// Whether noise is injected without the matching drift term.
     #[serde(default)]
     wrong_drift: bool,
@@ -310,7 +308,7 @@ impl Experiment for SamplingDistance {
             method: self.method,
             sde,
             prediction: self.prediction,
-            full_order: self.full_order,
+            full_order: false,
             mode: self.mode,
         };
 

@@ -38,7 +38,7 @@ pub(super) struct Settings {
     pub(super) mode: &'static str,
     pub(super) tau: f64,
     pub(super) steps: usize,
-    /// One more axis, such as `full-order=true`, or an empty string.
+    /// One more axis, such as `wrong-drift=true`, or an empty string.
     pub(super) option: &'static str,
 }
 
@@ -90,7 +90,6 @@ impl Settings {
         let mut solver = adams(self.tau, Prediction::Data, predictor, corrector);
         match self.option {
             "prediction=noise" => solver.prediction = Prediction::Noise,
-            "full-order=true" => solver.full_order = true,
             "wrong-drift=true" => solver.sde.pull = 0.0,
             _ => {}
         }

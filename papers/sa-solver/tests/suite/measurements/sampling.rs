@@ -38,7 +38,7 @@ fn all_settings() -> Vec<Settings> {
             ..SA_SOLVER
         };
         let noiseless = Settings { tau: 0.0, ..noisy };
-        let options = ["prediction=noise", "full-order=true", "wrong-drift=true"];
+        let options = ["prediction=noise", "wrong-drift=true"];
         let ode_solvers = ["sa-solver", "dpm-2m", "dpm-3m", "heun"];
 
         all.extend(ADAMS_METHODS.map(|(method, _)| Settings { method, ..noisy }));

@@ -356,37 +356,3 @@ impl Experiment for ExamplesToTarget {
         Ok(Outcome::Done)
     }
 }
-
-/// Records the quality against the number of examples.
-#[derive(Debug, Deserialize)]
-#[serde(deny_unknown_fields, rename_all = "kebab-case")]
-pub(crate) struct QualityCurve {
-    arrangement: Arrangement,
-    moves: UpdatedSides,
-    rate: Positive,
-    dimension: Dimension,
-    trainings: BoundedInt<1, 1000>,
-}
-
-impl Experiment for QualityCurve {
-    fn run(&self, cell: &CellContext<'_>) -> CellResult {
-        let instance = cell.shared::<AssociationSetup>()?;
-        let settings = GroupSettings {
-            arrangement: self.arrangement,
-            moves: self.moves,
-            rate: *self.rate,
-            dimension: self.dimension.size(),
-            trainings: *self.trainings,
-            length: cell.last_step() as usize,
-        };
-        let mut group = RunGroup::new(cell, &instance, settings)?;
-
-        let mut examples_seen = 0;
-        for examples in cell.checkpoints() {
-            group.learn(*examples - examples_seen);
-            examples_seen = *examples;
-            cell.at(examples_seen, &[("quality", group.quality())])?;
-        }
-        Ok(Outcome::Done)
-    }
-}

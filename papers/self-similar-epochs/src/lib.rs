@@ -9,7 +9,6 @@ mod experiments;
 pub mod measures;
 pub mod minibatches;
 mod movielens;
-mod statistics;
 mod task;
 pub mod trainer;
 pub mod weighted;
@@ -21,7 +20,7 @@ use crate::budgets::BudgetSweep;
 use crate::experiments::figure_3::Figure3;
 use crate::experiments::table_1::Table1;
 use crate::experiments::table_2::Table2;
-use crate::experiments::{AssociationSetup, ExamplesToTarget, QualityCurve, Similarity};
+use crate::experiments::{AssociationSetup, ExamplesToTarget, Similarity};
 use crate::movielens::{DataCheck, OnRatings};
 
 /// The paper's manifest and experiments.
@@ -38,11 +37,10 @@ pub static PAPER: Paper = Paper {
         Runner::of::<Table2>("table-2"),
         Runner::with_setup::<AssociationSetup, Similarity>("similarity"),
         Runner::with_setup::<AssociationSetup, ExamplesToTarget>("training"),
-        Runner::with_setup::<AssociationSetup, QualityCurve>("curve"),
         Runner::with_setup::<AssociationSetup, BudgetSweep>("word2vec"),
         Runner::of::<OnRatings<false>>("word2vec-movielens"),
         Runner::of::<OnRatings<true>>("word2vec-tastes"),
         Runner::of::<DataCheck>("check-data"),
     ],
-    checks: statistics::CUSTOM_STATISTICS,
+    checks: &[],
 };

@@ -7,7 +7,6 @@ mod reference;
 use std::collections::BTreeMap;
 use std::f64::consts::FRAC_1_SQRT_2;
 
-use harness_cell::CheckView;
 use harness_numerics::elementary::sigmoid;
 use harness_testkit::one::refuses_nonsense;
 use rand::SeedableRng;
@@ -303,33 +302,6 @@ fn fast_updates_and_qualities_agree_with_slow_ones() {
 }
 
 // ── Experiments ──────────────────────────────────────────────────────────────────────────────────
-
-#[test]
-fn the_growth_of_the_saving_is_from_the_smallest_rate_to_the_largest() {
-    let run = |(arrangement, rate, needed): (&str, &str, f64)| {
-        let axes = [("arrangement", arrangement), ("rate", rate)];
-        let mut run = harness_testkit::run(&PAPER, "rates", &axes);
-        run.records.scalars.insert("needed".to_owned(), needed);
-        run
-    };
-    let runs = [
-        ("coordinated", "0.2", 90.0),
-        ("coordinated", "0.4", 30.0),
-        ("independent", "0.2", 100.0),
-        ("independent", "0.4", 50.0),
-    ];
-    let runs = runs.map(run);
-    let mut runs: Vec<_> = runs
-        .iter()
-        .map(|run| (run.cell.axes.clone(), run))
-        .collect();
-    runs.sort_by(|(one, _), (other, _)| one.cmp(other));
-    near(
-        (PAPER.checks[0].evaluate)(&CheckView { runs }),
-        0.4 - 0.1,
-        1e-12,
-    );
-}
 
 #[test]
 fn nonsense_is_refused_by_name() {

@@ -8,7 +8,6 @@ mod experiments;
 pub mod logistic;
 pub mod method;
 pub mod network;
-mod quadratic;
 pub mod regression;
 pub mod rounding;
 mod softmax;
@@ -34,7 +33,6 @@ pub static PAPER: Paper = Paper {
             .sharing::<table_4::Float>(),
         Runner::with_setup::<regression::Chains<false>, regression::LeastSquares>("least-squares")
             .sharing::<regression::Chains<true>>(),
-        Runner::with_setup::<quadratic::Chains, quadratic::RareAverages>("rare-averages"),
         Runner::with_setup::<exact::StepScan, exact::NoiseBalls>("noise-balls"),
         Runner::with_setup::<logistic::Chains, logistic::Digits>("digits"),
         Runner::of::<exact::BestStep>("best-step"),

@@ -5,7 +5,7 @@
 //! deviation of its noise. λ is the curvature, and e = w − w* the error.
 
 use harness_numerics::kernels::{inlined, vectorised_call};
-use libm::{erfc, exp, floor, pow, sqrt};
+use libm::{erfc, exp, floor, sqrt};
 
 /// 1/√(2π).
 pub const FLOOR: f64 = 0.398_942_280_401_432_7;
@@ -32,13 +32,6 @@ pub fn small_step_variance(curvature: f64, noise: f64, spacing: f64) -> f64 {
 pub const fn added_noise_variance(curvature: f64, noise: f64, step: f64, added: f64) -> f64 {
     let contraction = step * curvature;
     (step * step * noise * noise + added) / (contraction * (2.0 - contraction))
-}
-
-/// Returns the variance of the mean of n values with autocovariance v ρ^k (4.5).
-pub fn variance_of_mean(variance: f64, correlation: f64, count: f64) -> f64 {
-    let rest = 1.0 - correlation;
-    let transient = 2.0 * correlation * (1.0 - pow(correlation, count)) / (count * rest * rest);
-    variance / count * ((1.0 + correlation) / rest - transient)
 }
 
 /// The derivative f′ = a e + b (tanh(ce + h) − tanh h), where e = w − w*. The function f is

@@ -257,13 +257,6 @@ fn the_stationary_law_of_a_skewed_function_is_a_fixed_point() {
     near(exact.square, mean(|error| error * error), 1e-8);
 }
 
-#[test]
-fn the_variance_of_a_mean_is_a_double_sum() {
-    let terms = (0..49).map(|k: i32| libm::pow(0.6, f64::from((k / 7 - k % 7).abs())));
-    let expected = 2.0 * terms.sum::<f64>() / 49.0;
-    near(theory::variance_of_mean(2.0, 0.6, 7.0), expected, 1e-12);
-}
-
 // ── Network ──────────────────────────────────────────────────────────────────────────────────────
 
 #[test]
@@ -364,7 +357,6 @@ fn values_without_sense_are_refused() {
         ("step-size", &[0.0, -0.5]),
         ("fractional-bits", &[-1.0, 1.5, 16.0]),
         ("steps", &[0.0, 1.5]),
-        ("chains", counts),
         ("relative-spacing", &[0.0, 1.0]),
         ("hidden-width", counts),
         ("epochs", counts),

@@ -1,13 +1,11 @@
-//! The errors of the average on least squares, and on quadratics with Gaussian noise.
+//! The errors of the average on least squares.
 
 use harness_numerics::kernels::{axpy, dot};
-use harness_numerics::normal::fill_inverted;
-use harness_numerics::random::{standard_normal, uniform, uniform_below, unit};
+use harness_numerics::random::{standard_normal, uniform, uniform_below};
 use harness_testkit::{Cells, near};
 use swalp::PAPER;
 use swalp::regression::Regression;
 use swalp::rounding::{Grid, Rounder, Rounding};
-use swalp::theory::{small_step_variance, variance_of_mean};
 
 use super::{average, minimum, squared_distance};
 use crate::seeded_rng;
@@ -106,48 +104,5 @@ fn least_squares_reports_the_mean_squared_distance_of_two_chains() {
             metrics.assert_at(t, "grid-point", grid_point);
             metrics.assert_at(t, "against-grid", distance / grid_point);
         }
-    }
-}
-
-#[test]
-fn rare_averages_are_compared_with_the_full_average_and_with_the_prediction() {
-    let cells = Cells::new(&PAPER);
-    let mut rng = cells.stream("instance");
-    let sigma = uniform(&mut rng, 0.5, 1.0);
-    let spacing = 0.5 / f64::from(1 << uniform_below(&mut rng, 3));
-    let alpha = uniform(&mut rng, 0.05, 0.15) * spacing / sigma;
-    let minimiser = [(); 3].map(|()| unit(&mut rng)).repeat(2);
-    let steps = |time: f64| (time / alpha).round() as usize;
-
-    let grid = Grid::word(spacing, 32);
-    let mut rounder = Rounder::new(Rounding::Stochastic, cells.stream("rounding"));
-    let (mut noise, mut gradient_noise) = (cells.stream("noise"), [0.0; 6]);
-    let mut iterates: Vec<Vec<f64>> = vec![minimiser.iter().map(|w| grid.nearest(*w)).collect()];
-    for t in 0..steps(12.0) + 24 * steps(16.0) {
-        fill_inverted(&mut noise, &mut gradient_noise);
-        let mut w = vec![0.0; 6];
-        axpy(1.0 - 0.5 * alpha, &iterates[t], &mut w);
-        axpy(0.5 * alpha, &minimiser, &mut w);
-        axpy(-alpha * sigma, &gradient_noise, &mut w);
-        rounder.onto_grid(&grid, &mut w);
-        iterates.push(w);
-    }
-    iterates.drain(..=steps(12.0));
-
-    let error = |iterates: &[Vec<f64>]| squared_distance(&average(iterates), &minimiser) / 6.0;
-    let variance = small_step_variance(0.5, sigma, spacing);
-    for (name, c) in [
-        ("every-step", 1),
-        ("short", steps(2.0)),
-        ("long", steps(16.0)),
-    ] {
-        let used: Vec<_> = iterates.iter().skip(c - 1).step_by(c).cloned().collect();
-        let correlation = libm::pow(1.0 - 0.5 * alpha, c as f64);
-        let predicted = variance_of_mean(variance, correlation, iterates.len() as f64 / c as f64);
-
-        let axes = format!("dimension=3 chains=2 cycle={name}");
-        let metrics = cells.run("rare-averages", &axes, &[]);
-        metrics.assert("cost", error(&used) / error(&iterates));
-        metrics.assert("against-law", error(&used) / predicted);
     }
 }

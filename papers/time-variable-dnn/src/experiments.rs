@@ -1,21 +1,16 @@
-//! The experiments. Each struct's fields are its axes.
+//! The training experiment. Its struct's fields are its axes.
 
 use harness_cell::ranges::{BoundedInt, NonNegative, OpenFraction, Positive};
 use harness_cell::{AxisError, CellContext, CellError, CellResult, Experiment, Outcome};
-use harness_numerics::kernels::norm;
-use harness_numerics::random::uniform;
 use harness_numerics::real::Real;
-use harness_numerics::spectrum::SpectrumError;
 use kit_nets::Targets;
 use kit_tables::Moments;
 use kit_training::{Batch, Examples, digits};
-use libm::{erfc, exp, log};
+use libm::{exp, log};
 use rand::Rng;
 use serde::Deserialize;
 
-use crate::fractional::{Factors as L1Coefficients, stability_limit};
-use crate::network::{Kind as UpdateRule, Layers as LayerInitialisation, Network, Passes};
-use crate::recursion::{Dissipative, Recursion, critical_factor, draw_normal};
+use crate::network::{Kind as UpdateRule, Layers as LayerInitialisation, Network};
 use crate::training::{StepSizes, Training};
 use crate::waves;
 
@@ -219,192 +214,4 @@ fn to_batch<T: Real>(
         &rows,
     );
     batch
-}
-
-/// Measures the fraction of the gradient norm that reaches the first layer at initialisation, with
-/// unit step sizes.
-#[derive(Debug, Deserialize)]
-#[serde(deny_unknown_fields, rename_all = "kebab-case")]
-pub(crate) struct GradientRatio {
-    network: UpdateRule,
-    order: OpenFraction,
-    depth: BoundedInt<1, 400>,
-    width: BoundedInt<1, 100>,
-    images: BoundedInt<1, 1797>,
-}
-
-impl Experiment for GradientRatio {
-    fn datasets(&self) -> Vec<&'static str> {
-        vec!["digits"]
-    }
-
-    fn run(&self, cell: &CellContext<'_>) -> CellResult {
-        let count = self.images.size();
-        let [images, _] = digits(cell.dataset("digits")?, count, &mut cell.stream("data")?);
-
-        let kind = (self.network, *self.order);
-        let layers = LayerInitialisation::Contracting;
-        let widths = [PIXELS, self.width.size(), DIGITS];
-        let mut network: Network<f64> =
-            Network::new(kind, layers, widths, vec![1.0; self.depth.size()]);
-        network.draw(layers, &mut cell.stream("weights")?);
-
-        let mut passes = Passes::default();
-        network.forward(&images.inputs, &mut passes);
-        let mut output_gradient = passes.outputs.clone();
-        Targets::Classes(&images.classes).loss_gradient(
-            &mut output_gradient,
-            DIGITS,
-            1.0 / count as f64,
-        );
-        network.backward(&output_gradient, &mut passes);
-
-        let gradient_norm_ratio = passes.slope(0) / passes.slope(self.depth.size());
-        cell.scalar("slope-left", gradient_norm_ratio)?;
-        Ok(Outcome::Done)
-    }
-}
-
-/// Measures the step size at which the fractional recursion becomes unstable.
-#[derive(Debug, Deserialize)]
-#[serde(deny_unknown_fields, rename_all = "kebab-case")]
-pub(crate) struct StabilityLimit {
-    order: OpenFraction,
-    width: BoundedInt<1, 100>,
-    time_steps: BoundedInt<8, 10_000>,
-    /// The theoretical limit to compare with.
-    #[serde(default)]
-    theory: TheoreticalLimit,
-}
-
-#[derive(Clone, Copy, Debug, Default, Deserialize)]
-#[serde(rename_all = "kebab-case")]
-enum TheoreticalLimit {
-    #[default]
-    Fractional,
-    Euler,
-}
-
-impl Experiment for StabilityLimit {
-    fn run(&self, cell: &CellContext<'_>) -> CellResult {
-        let width = self.width.size();
-        let rng = &mut cell.stream("recursion")?;
-        let layer = Dissipative::random(width, rng).map_err(as_bug)?;
-        let start = draw_normal(width, rng);
-        let critical = critical_factor(&layer, &start, *self.order, self.time_steps.size());
-
-        let limit = match self.theory {
-            TheoreticalLimit::Fractional => stability_limit(*self.order),
-            TheoreticalLimit::Euler => 2.0,
-        };
-        let ratio = critical / limit;
-        cell.scalars(&[
-            ("critical", critical),
-            ("limit", limit),
-            ("over-limit", ratio),
-        ])?;
-        Ok(Outcome::Done)
-    }
-}
-
-fn as_bug(error: SpectrumError) -> CellError {
-    CellError::Bug(error.to_string())
-}
-
-/// Measures the recursion's error at time 1 against the solution of `D^½ u = −λ u`, `u(0) = 1`.
-#[derive(Debug, Deserialize)]
-#[serde(deny_unknown_fields, rename_all = "kebab-case")]
-pub(crate) struct Relaxation {
-    rule: Discretisation,
-    depth: BoundedInt<2, 2000>,
-}
-
-#[derive(Clone, Copy, Debug, Deserialize)]
-#[serde(rename_all = "kebab-case")]
-enum Discretisation {
-    L1,
-    Released,
-}
-
-impl Experiment for Relaxation {
-    fn run(&self, cell: &CellContext<'_>) -> CellResult {
-        let rng = &mut cell.stream("recursion")?;
-        let rate = uniform(rng, 0.5, 2.0);
-        let sizes: Vec<f64> = (0..*self.depth).map(|_| uniform(rng, 0.5, 1.5)).collect();
-        let sum: f64 = sizes.iter().sum();
-        let steps: Vec<f64> = sizes.iter().map(|size| size / sum).collect();
-
-        let mut recursion = Recursion::new(vec![1.0]);
-        let mut factors = L1Coefficients::default();
-        for step in 0..steps.len() {
-            match self.rule {
-                Discretisation::L1 => factors.set(&steps[..=step], 0.5),
-                Discretisation::Released => factors.set_released(&steps, step, 0.5),
-            }
-            let layer = [-rate * recursion.state[0]];
-            recursion.step(factors.layer, &factors.past, &layer);
-        }
-
-        let exact = exp(rate * rate) * erfc(rate);
-        cell.scalar("error", (recursion.state[0] / exact - 1.0).abs())?;
-        Ok(Outcome::Done)
-    }
-}
-
-/// Measures how far two states drift apart in dissipative layers with random step sizes.
-#[derive(Debug, Deserialize)]
-#[serde(deny_unknown_fields, rename_all = "kebab-case")]
-pub(crate) struct Contraction {
-    depth: BoundedInt<1, 2000>,
-    width: BoundedInt<1, 100>,
-    largest: FactorBound,
-}
-
-/// The upper bound on `τ^γ Γ(2−γ)`, for the step size τ and the fractional order γ.
-#[derive(Clone, Copy, Debug, Deserialize)]
-#[serde(rename_all = "kebab-case")]
-enum FactorBound {
-    /// 2γ, up to which the recursion is provably non-expansive.
-    Proven,
-    /// 4, which is twice the limit of Euler's method.
-    TwiceEuler,
-}
-
-impl Experiment for Contraction {
-    fn run(&self, cell: &CellContext<'_>) -> CellResult {
-        let width = self.width.size();
-        let rng = &mut cell.stream("recursion")?;
-        let order = uniform(rng, 0.1, 0.95);
-        let mut states = [(); 2].map(|()| Recursion::new(draw_normal(width, rng)));
-        let largest_factor = match self.largest {
-            FactorBound::Proven => 2.0 * order,
-            FactorBound::TwiceEuler => 4.0,
-        };
-        let initial_distance = distance(&states[0], &states[1]);
-
-        let mut spread = 1.0_f64;
-        let mut steps = Vec::new();
-        let mut factors = L1Coefficients::default();
-        let mut h = vec![0.0; width];
-        for _ in 0..*self.depth {
-            let factor = largest_factor * uniform(rng, 0.3, 1.0);
-            steps.push(libm::pow(factor / libm::tgamma(2.0 - order), 1.0 / order));
-            factors.set(&steps, order);
-
-            let layer = Dissipative::random(width, rng).map_err(as_bug)?;
-            for recursion in &mut states {
-                layer.apply(&recursion.state, &mut h);
-                recursion.step(factors.layer, &factors.past, &h);
-            }
-            spread = spread.max(distance(&states[0], &states[1]) / initial_distance);
-        }
-
-        cell.scalar("spread", spread)?;
-        Ok(Outcome::Done)
-    }
-}
-
-fn distance(one: &Recursion, other: &Recursion) -> f64 {
-    let pairs = one.state.iter().zip(&other.state);
-    norm(&pairs.map(|(x, y)| x - y).collect::<Vec<_>>())
 }

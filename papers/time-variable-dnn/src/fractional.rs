@@ -62,46 +62,4 @@ impl Factors {
             span -= step;
         }
     }
-
-    /// Computes the coefficients of step `index` as in the authors' code of June 2023, which uses
-    /// ln Γ instead of Γ and shifts the spans by one step.
-    pub fn set_released(&mut self, steps: &[f64], index: usize, order: f64) {
-        let growth = pow(steps[index], order);
-        self.layer = growth * libm::lgamma(2.0 - order);
-        self.past.clear();
-        self.past.resize(index, 0.0);
-
-        let mut span = 0.0;
-        for j in (0..index).rev() {
-            span += steps[j];
-            let power = growth * pow(span, 1.0 - order);
-            // For the index before the first step, that code wraps around to the last.
-            self.past[j] -= power / steps[j.checked_sub(1).unwrap_or(steps.len() - 1)];
-            if j + 1 < index {
-                self.past[j + 1] += power / steps[j];
-            }
-        }
-    }
-}
-
-/// Returns the largest `λ τ^γ Γ(2−γ)` for which uniform steps on `D^γ u = −λ u` are stable.
-///
-/// It equals `4 η(γ−1)`, where η is the Dirichlet eta function, or twice
-/// `Σ (−1)^k ((k+1)^{1−γ} − k^{1−γ})`. The series is summed by the method of Cohen, Rodriguez
-/// Villegas and Zagier (2000).
-pub fn stability_limit(order: f64) -> f64 {
-    const TERMS: i32 = 20;
-    let root = pow(3.0 + 8.0_f64.sqrt(), f64::from(TERMS));
-    let normaliser = 0.5 * (root + 1.0 / root);
-
-    let mut b = -1.0;
-    let mut c = -normaliser;
-    let mut sum = 0.0;
-    for k in 0..TERMS {
-        let (k, n) = (f64::from(k), f64::from(TERMS));
-        c = b - c;
-        sum += c * (pow(k + 1.0, 1.0 - order) - pow(k, 1.0 - order));
-        b *= (k + n) * (k - n) / ((k + 0.5) * (k + 1.0));
-    }
-    2.0 * sum / normaliser
 }

@@ -343,12 +343,6 @@ impl<T: Real> Passes<T> {
             value_gradients.resize(values.len(), T::ZERO);
         }
     }
-
-    /// Returns the norm of the loss gradient with respect to `u_l`, over the entire batch.
-    pub fn slope(&self, state: usize) -> f64 {
-        let value_gradients = &self.value_gradients[state + 1];
-        inner_product(value_gradients, value_gradients).sqrt()
-    }
 }
 
 /// Computes to ← factor · from.

@@ -12,9 +12,8 @@ use libm::{cos, pow, sin};
 use rand::SeedableRng;
 use rand_chacha::ChaCha8Rng;
 use time_variable_dnn::PAPER;
-use time_variable_dnn::fractional::{Factors, stability_limit};
+use time_variable_dnn::fractional::Factors;
 use time_variable_dnn::network::{Kind, Layers, Network, Passes};
-use time_variable_dnn::recursion::Recursion;
 use time_variable_dnn::training::{StepSizes, Training};
 use time_variable_dnn::waves::reflections;
 
@@ -54,34 +53,6 @@ fn factors_of_equal_steps_have_a_known_sum() {
         let sum: f64 = factors(&vec![0.3; count], order).past.iter().sum();
         near(&[sum], &[pow(count as f64, 1.0 - order) - 1.0], 1e-12);
     }
-}
-
-#[test]
-fn the_limit_of_stability_has_its_reference_values() {
-    let limits = [0.3, 0.5, 0.8, 1.0 - 1e-13].map(stability_limit);
-    near(
-        &limits,
-        &[1.315_555_383_7, 1.520_419_250_4, 1.814_623_528_2, 2.0],
-        1e-10,
-    );
-}
-
-#[test]
-fn both_rules_relax_to_their_reference_values() {
-    let steps = [0.2, 0.5, 0.1, 0.2];
-    let ends = [false, true].map(|is_released| {
-        let mut recursion = Recursion::new(vec![1.0]);
-        for step in 0..steps.len() {
-            let mut factors = factors(&steps[..=step], 0.5);
-            if is_released {
-                factors.set_released(&steps, step, 0.5);
-            }
-            let layer = [-recursion.state[0]];
-            recursion.step(factors.layer, &factors.past, &layer);
-        }
-        recursion.state[0]
-    });
-    near(&ends, &[0.403_004_745_4, 1.409_995_175_3], 1e-10);
 }
 
 // ── Networks ─────────────────────────────────────────────────────────────────────────────────────
@@ -253,8 +224,6 @@ fn nonsense_is_refused_by_name() {
             ("rate", &[0.0, -1.0]),
             ("step-rate", &[-1.0]),
             ("horizon", &[0.0, -1.0]),
-            ("images", &[0.0, 1.5, 1798.0]),
-            ("time-steps", &[0.0, 1.5]),
         ],
     );
 }

@@ -3,9 +3,7 @@
 //! `frederikkoehne/time_variable_learning` at commit ceb59de, from the follow-up paper.
 
 use harness_testkit::near;
-use time_variable_dnn::fractional::Factors;
 use time_variable_dnn::network::Kind;
-use time_variable_dnn::recursion::Recursion;
 
 use crate::small_network;
 
@@ -30,18 +28,4 @@ fn the_fractional_network_matches_the_follow_up_code() {
         &[0.988_273_421_661],
         5e-12,
     );
-}
-
-/// The group's `fDNN` of width 1 with learned steps, γ = ½, no activation and layers h = −u, from u = 1.
-#[test]
-fn the_released_rule_matches_the_authors_code() {
-    let steps = [0.2, 0.5, 0.1, 0.2];
-    let mut recursion = Recursion::new(vec![1.0]);
-    let mut factors = Factors::default();
-    for step in 0..steps.len() {
-        factors.set_released(&steps, step, 0.5);
-        let layer = [-recursion.state[0]];
-        recursion.step(factors.layer, &factors.past, &layer);
-    }
-    near(&recursion.state, &[1.409_995_175_345], 5e-12);
 }

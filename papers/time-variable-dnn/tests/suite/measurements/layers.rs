@@ -1,12 +1,10 @@
-//! The initialisation and activation of the layers, and the experiments on untrained layers.
+//! The initialisation and activation of the layers.
 
-use harness_numerics::random::{standard_normal, uniform};
+use harness_numerics::random::standard_normal;
 use harness_testkit::near;
-use libm::{erfc, exp, pow, sqrt, tanh, tgamma};
-use time_variable_dnn::fractional::stability_limit;
+use libm::{pow, sqrt, tanh, tgamma};
 use time_variable_dnn::network::{Kind, Layers, Network, Passes};
 
-use super::cells;
 use crate::{factors, seeded_rng};
 
 #[test]
@@ -81,31 +79,4 @@ fn a_fractional_step_follows_a_straight_line_at_any_order() {
             1e-12,
         );
     }
-}
-
-#[test]
-fn two_steps_of_relaxation_have_their_error_in_closed_form() {
-    let rng = &mut cells().stream("recursion");
-    let lambda = uniform(rng, 0.5, 2.0);
-    let [a, b] = [(); 2].map(|()| uniform(rng, 0.5, 1.5));
-    let [first, second] = [a, b].map(|size| size / (a + b));
-
-    let middle = 1.0 - lambda * tgamma(1.5) * sqrt(first);
-    let memory = (sqrt(second) - second) / first * (middle - 1.0);
-    let end = middle * (1.0 - lambda * tgamma(1.5) * sqrt(second)) - memory;
-    let exact = exp(lambda * lambda) * erfc(lambda);
-    cells()
-        .run("relaxation", "rule=l1 depth=2", &[])
-        .assert("error", (end - exact).abs() / exact);
-}
-
-#[test]
-fn a_scalar_recursion_becomes_unstable_at_the_theoretical_limit() {
-    let metrics = cells().run("limit", "order=0.8 width=1 time-steps=600", &[]);
-    metrics.assert("limit", stability_limit(0.8));
-    metrics.assert(
-        "over-limit",
-        metrics.value("critical") / stability_limit(0.8),
-    );
-    near(&[metrics.value("over-limit")], &[1.0], 0.01);
 }

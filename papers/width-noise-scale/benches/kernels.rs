@@ -15,7 +15,7 @@ fn epochs(criterion: &mut Criterion) {
     let [examples, _] = Task::Product.draw(INPUTS, [EXAMPLES, 1], &mut rng);
     let order: Vec<usize> = (0..EXAMPLES).collect();
     for width in [8, 128, 512] {
-        let start = Network::<2>::random([INPUTS, width], 2.0, 1.0, &mut rng);
+        let start = Network::<2>::random([INPUTS, width], 2.0, &mut rng);
         // Forward and back through the hidden layer, and three times through the output layer.
         let work = EXAMPLES * width * (2 * INPUTS + 3 * 2);
         group.throughput(Throughput::Elements(work as u64));

@@ -40,10 +40,6 @@ pub(crate) struct LearningRateSweep {
     networks: BoundedInt<1, 1000>,
     /// A divisor for the width, set by controls.
     narrower: Option<Width>,
-    /// Whether to divide the outputs by σ0²/2 and multiply the learning rates by it. Set by
-    /// controls.
-    #[serde(default)]
-    rescaled: bool,
 }
 
 #[derive(Clone, Copy, Debug, Deserialize)]
@@ -123,14 +119,6 @@ impl LearningRateSweep {
         width.max(1)
     }
 
-    fn output_divisor(&self) -> f64 {
-        if self.rescaled {
-            *self.variance / 2.0
-        } else {
-            1.0
-        }
-    }
-
     fn draw_instance<const CLASSES: usize>(
         &self,
         setup: &Setup<'_, '_>,
@@ -145,7 +133,6 @@ impl LearningRateSweep {
         let start = Network::random(
             [inputs, self.width()],
             *self.variance,
-            1.0 / self.output_divisor(),
             &mut setup.substream("starts", &name)?,
         );
 
@@ -182,7 +169,7 @@ impl LearningRateSweep {
         };
 
         for doublings in 0..*self.rates as i32 {
-            let scale = self.output_divisor() * ldexp(*self.smallest, doublings);
+            let scale = ldexp(*self.smallest, doublings);
             let rate = match self.parameterisation {
                 Parameterisation::Ntk => scale * batch as f64,
                 Parameterisation::Standard => scale * batch as f64 / width as f64,
@@ -206,10 +193,6 @@ impl LearningRateSweep {
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct BestRate {
-    width: Width,
-    /// Whether to divide the noise scale by the width. Set by controls.
-    #[serde(default)]
-    without_width: bool,
     /// The number of grid points below the best learning rate at which the accuracy is reported.
     /// Set by controls.
     below_best: Option<BoundedInt<0, 60>>,
@@ -223,14 +206,8 @@ impl Experiment for BestRate {
             rates,
             accuracies,
         } = &*sweep;
-        let divisor = if self.without_width { *self.width } else { 1 };
-        let scales: Vec<f64> = scales.iter().map(|scale| scale / divisor as f64).collect();
 
-        for (metric, values) in [
-            ("scale", &scales),
-            ("rate", rates),
-            ("accuracy", accuracies),
-        ] {
+        for (metric, values) in [("scale", scales), ("rate", rates), ("accuracy", accuracies)] {
             for (index, value) in values.iter().enumerate() {
                 cell.at(index as u64, &[(metric, *value)])?;
             }

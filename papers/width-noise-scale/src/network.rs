@@ -49,7 +49,7 @@ impl Parameterisation {
     }
 }
 
-/// The network z = c · max(0, uᵀW) V, for input u and C classes. Hidden units are stored in SIMD
+/// The network z = max(0, uᵀW) V, for input u and C classes. Hidden units are stored in SIMD
 /// groups, and the last group is padded with units whose weights stay 0.
 #[derive(Clone, Debug)]
 pub struct Network<const C: usize> {
@@ -58,17 +58,15 @@ pub struct Network<const C: usize> {
     incoming: Vec<Lanes>,
     /// V, with one row per group and class.
     outgoing: Vec<[Lanes; C]>,
-    /// The output scale c.
-    logit_factor: f32,
     /// The hidden activations of all groups for each example in a batch.
     hidden: Vec<Lanes>,
-    /// The gradient of the loss with respect to z / c for each example in a batch.
+    /// The gradient of the loss with respect to z for each example in a batch.
     errors: Vec<[f32; C]>,
 }
 
 impl<const C: usize> Network<C> {
     /// Creates a network from W (one row per input) and V (one row per hidden unit).
-    pub fn new(inputs: usize, [w, v]: [&[f32]; 2], logit_factor: f64) -> Self {
+    pub fn new(inputs: usize, [w, v]: [&[f32]; 2]) -> Self {
         let width = v.len() / C;
         let groups = width.div_ceil(LANES);
         let mut incoming = vec![Lanes::default(); groups * inputs];
@@ -88,19 +86,13 @@ impl<const C: usize> Network<C> {
             inputs,
             incoming,
             outgoing,
-            logit_factor: logit_factor as f32,
             hidden: Vec::new(),
             errors: Vec::new(),
         }
     }
 
     /// Draws the weights from N(0, σ0²/fan-in).
-    pub fn random(
-        [inputs, width]: [usize; 2],
-        variance: f64,
-        logit_factor: f64,
-        rng: &mut impl Rng,
-    ) -> Self {
+    pub fn random([inputs, width]: [usize; 2], variance: f64, rng: &mut impl Rng) -> Self {
         let [w, v] = [[inputs, width], [width, C]].map(|[fan_in, units]| {
             let weights = normal_vector(rng, (variance / fan_in as f64).sqrt(), fan_in * units);
             weights
@@ -108,7 +100,7 @@ impl<const C: usize> Network<C> {
                 .map(|weight| weight as f32)
                 .collect::<Vec<f32>>()
         });
-        Self::new(inputs, [&w, &v], logit_factor)
+        Self::new(inputs, [&w, &v])
     }
 
     /// Resizes the buffers for a batch.
@@ -149,8 +141,7 @@ impl<const C: usize> Network<C> {
         for (index, example) in batch.iter().enumerate() {
             let hidden = &mut self.hidden[index * groups..][..groups];
             let input = examples.input(*example);
-            let outputs = forward(&self.incoming, &self.outgoing, input, hidden);
-            self.errors[index] = outputs.map(|output| self.logit_factor * output);
+            self.errors[index] = forward(&self.incoming, &self.outgoing, input, hidden);
         }
 
         // A separate loop lets the exponentials of several examples overlap.
@@ -161,7 +152,7 @@ impl<const C: usize> Network<C> {
             let probabilities = softmax(*error);
             let label = examples.classes[*example];
             let target = |class| f32::from(u8::from(class == label));
-            *error = from_fn(|class| self.logit_factor * (probabilities[class] - target(class)));
+            *error = from_fn(|class| probabilities[class] - target(class));
         }
 
         let [hidden_rate, output_rate] = rates;
@@ -191,8 +182,7 @@ impl<const C: usize> Network<C> {
     /// Returns the outputs z for one input.
     pub fn outputs(&mut self, input: &[f32]) -> [f32; C] {
         self.reserve(1);
-        let outputs = forward(&self.incoming, &self.outgoing, input, &mut self.hidden);
-        outputs.map(|output| self.logit_factor * output)
+        forward(&self.incoming, &self.outgoing, input, &mut self.hidden)
     }
 
     /// Returns the fraction of correctly classified examples, or `None` if an output is not finite.

@@ -269,7 +269,7 @@ mod tests {
             }
         });
         let images: Vec<SparseImage> = images.collect();
-        let mut dense = Network::<3>::new(9, [&w, &v], 1.0);
+        let mut dense = Network::<3>::new(9, [&w, &v]);
         let mut sparse = SparseNetwork::new(70, [&w, &v]);
         for batch in [[0, 5, 7, 11], [1, 2, 3, 4], [10, 9, 8, 6]].repeat(5) {
             assert!(dense.learn(&examples, &batch.map(|row| row as usize), 4, [0.3, 0.1]));

@@ -34,7 +34,7 @@ fn a_small_network_has_its_reference_values() {
         (Parameterisation::Standard, 0.25),
     ] {
         let weights: [&[f32]; 2] = [&[1.0, -0.5, 0.5, 1.0], &[0.8, -0.3, 0.2, 0.6]];
-        let mut network = Network::<2>::new(2, weights, 1.0);
+        let mut network = Network::<2>::new(2, weights);
         for (steps, expected) in [
             (0, [1.9, 0.3]),
             (1, [2.344_561_80, -0.096_267_09]),
@@ -78,7 +78,7 @@ fn a_step_goes_along_the_differences_of_the_loss() {
         let weights = weights.iter().map(|weight| *weight as f32);
         weights.collect::<Vec<f32>>()
     });
-    let mut network = Network::<3>::new(5, [&w, &v], 1.0);
+    let mut network = Network::<3>::new(5, [&w, &v]);
     assert!(network.learn(&examples, &[0, 1, 2, 3], 4, [0.3, 0.2]));
 
     let weights = [wide(&w), wide(&v)].concat();
@@ -93,7 +93,7 @@ fn a_step_goes_along_the_differences_of_the_loss() {
     });
     let stepped: Vec<f32> = stepped.collect();
     let (w, v) = stepped.split_at(w.len());
-    let mut expected = Network::<3>::new(5, [w, v], 1.0);
+    let mut expected = Network::<3>::new(5, [w, v]);
     for example in 0..4 {
         let input = examples.input(example);
         let expected = wide(&expected.outputs(input));
@@ -104,7 +104,7 @@ fn a_step_goes_along_the_differences_of_the_loss() {
 #[test]
 fn parameterisations_agree_on_square_layers_and_full_batches_have_no_order() {
     let [examples, _] = Task::Product.draw(8, [64, 1], &mut seeded_rng(4));
-    let start = Network::<2>::random([8, 8], 2.0, 1.0, &mut seeded_rng(5));
+    let start = Network::<2>::random([8, 8], 2.0, &mut seeded_rng(5));
     let order: Vec<usize> = (0..64).collect();
     let reversed: Vec<usize> = order.iter().rev().copied().collect();
     let outputs = |parameterisation: Parameterisation, rate, order: &[usize], batch| {
@@ -125,35 +125,27 @@ fn parameterisations_agree_on_square_layers_and_full_batches_have_no_order() {
 #[test]
 fn a_training_that_diverges_counts_as_chance() {
     let data = Task::Teacher.draw(4, [20, 100], &mut seeded_rng(6));
-    let network = Network::<3>::random([4, 8], 2.0, 1.0, &mut seeded_rng(7));
+    let network = Network::<3>::random([4, 8], 2.0, &mut seeded_rng(7));
     let order: Vec<usize> = (0..20).cycle().take(200).collect();
     let accuracy = train(network, &data, &order, 1, [1e30; 2]);
     near(&[accuracy], &[1.0 / 3.0], 1e-12);
 }
 
-fn accuracies(experiment: &str, axes: &str) -> Vec<f64> {
+fn accuracies(axes: &str) -> Vec<f64> {
     let axes = axes.split(' ').filter_map(|axis| axis.split_once('='));
-    let run = harness_testkit::run(&PAPER, experiment, &axes.collect::<Vec<_>>());
+    let run = harness_testkit::run(&PAPER, "batches", &axes.collect::<Vec<_>>());
     run.records.curves["accuracy"].values[1..].to_vec()
 }
 
 #[test]
 fn accuracies_are_those_of_another_implementation() {
     let quick = "inputs=8 examples=128 tests=1000 epochs=40 smallest=0.0625 rates=7";
-    let narrow = accuracies("batches", &format!("{quick} width=8 networks=128"));
+    let narrow = accuracies(&format!("{quick} width=8 networks=128"));
     let expected = [0.757, 0.851, 0.878, 0.871, 0.719, 0.512, 0.500];
     near(&narrow, &expected, 0.02);
-    let wide = accuracies("batches", &format!("{quick} width=128 networks=48"));
+    let wide = accuracies(&format!("{quick} width=128 networks=48"));
     let expected = [0.744, 0.788, 0.817, 0.834, 0.845, 0.858, 0.697];
     near(&wide, &expected, 0.02);
-}
-
-#[test]
-fn rescaled_outputs_undo_the_initial_variance() {
-    let small = accuracies("variances", "variance=0.5 rescaled=true");
-    let large = accuracies("variances", "variance=8 rescaled=true");
-    // All factors are powers of two.
-    near(&small, &large, 0.0);
 }
 
 #[test]
@@ -251,7 +243,7 @@ fn nonsense_is_refused_by_name() {
 
 #[test]
 fn a_synthetic_sweep_refuses_unequal_batches_and_tenths() {
-    let point = harness_testkit::run(&PAPER, "standard", &[]).cell.axes;
+    let point = harness_testkit::run(&PAPER, "batches", &[]).cell.axes;
     let runner = PAPER.runner("sweep").expect("it is there");
     for (axis, value) in [("batch", 3), ("epochs", 15)] {
         let refusal = (runner.validate)(&point.clone().with(axis, value), Some("rates"));

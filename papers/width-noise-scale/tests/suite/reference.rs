@@ -29,7 +29,7 @@ fn both_parameterisations_match_pytorch() {
         (Parameterisation::Ntk, 0.5, ntk),
         (Parameterisation::Standard, 0.1, standard),
     ] {
-        let mut network = Network::<2>::new(3, [&w, &v], 1.0);
+        let mut network = Network::<2>::new(3, [&w, &v]);
         assert!(network.learn(&examples, &order, 2, parameterisation.rates(rate, 3, 5)));
         let outputs = [0, 1].map(|example| network.outputs(examples.input(example)));
         near(&wide(outputs.as_flattened()), &expected, 5e-6);

@@ -29,7 +29,6 @@ struct Expected {
     width: usize,
     networks: usize,
     batch: usize,
-    logit_factor: f64,
     scale: f64,
     rate: f64,
     /// The divisors of the rate in the two layers.
@@ -41,7 +40,6 @@ const PRODUCT: Expected = Expected {
     width: 32,
     networks: 4,
     batch: 4,
-    logit_factor: 1.0,
     scale: 0.15,
     rate: 0.6,
     divisors: [3.0, 32.0],
@@ -52,12 +50,7 @@ impl Expected {
     fn late_accuracy<const C: usize>(&self, cells: &Cells, index: usize, rate: f64) -> f64 {
         let stream = |label| cells.substream(label, &format!("network={index}"));
         let [training, tests] = self.task.draw(3, [12, 50], &mut stream("data"));
-        let mut network = Network::<C>::random(
-            [3, self.width],
-            3.0,
-            self.logit_factor,
-            &mut stream("starts"),
-        );
+        let mut network = Network::<C>::random([3, self.width], 3.0, &mut stream("starts"));
         if rate <= 0.0 {
             return accuracy(&mut network, &tests);
         }
@@ -130,18 +123,6 @@ fn eight_narrow_networks_are_averaged_and_a_full_batch_has_all_examples() {
 }
 
 #[test]
-fn rescaling_moves_half_the_variance_from_the_outputs_to_the_rate() {
-    let expected = Expected {
-        logit_factor: 2.0 / 3.0,
-        scale: 0.225,
-        rate: 0.9,
-        ..PRODUCT
-    };
-    expected
-        .assert_matches::<2>("task=product parameterisation=ntk width=32 batch=4 rescaled=true");
-}
-
-#[test]
 fn the_best_settings_are_the_centre_of_the_peak() {
     let cells = Cells::new(&PAPER);
     let run = |control: &str| {
@@ -163,7 +144,6 @@ fn the_best_settings_are_the_centre_of_the_peak() {
     metrics.assert("best-rate", best_scale * 4.0 / 20.0);
     metrics.assert("best-accuracy", accuracies[best]);
     run("below-best=2").assert("best-accuracy", accuracies[best - 2]);
-    run("without-width=true").assert("best-scale", best_scale / 20.0);
 }
 
 #[test]
@@ -173,8 +153,8 @@ fn a_random_network_is_the_ntk_network_of_standard_normal_weights() {
     let [w, v] = [2 * WIDTH, 3 * WIDTH].map(|count| normal_vector(rng, 1.0, count));
 
     // Each of the two layers has the factor √(5/fan-in).
-    let factor = 0.7 * 5.0 / (2.0 * WIDTH as f64).sqrt();
-    let mut network = Network::<3>::random([2, WIDTH], 5.0, 0.7, &mut seeded_rng(1));
+    let factor = 5.0 / (2.0 * WIDTH as f64).sqrt();
+    let mut network = Network::<3>::random([2, WIDTH], 5.0, &mut seeded_rng(1));
 
     // Every unit is active for one of the two inputs.
     for [x, y] in [[0.5, -1.25], [-0.5, 1.25]] {

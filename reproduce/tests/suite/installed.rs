@@ -178,7 +178,7 @@ fn a_variant_names_no_home_folder_and_stays_out_of_git() {
 #[test]
 fn verdicts_are_compared_with_the_release() {
     let user = User::new();
-    let [verdicts, _] = user.succeed("mspd/hinge --json");
+    let [verdicts, _] = user.succeed("mspd/walls --json");
     let claim = &json(&verdicts)["papers"][0]["claims"][0];
     assert!(claim["committed"].is_string(), "{verdicts}");
     assert!(!user.work().join("README.md").exists());

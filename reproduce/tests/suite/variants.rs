@@ -264,13 +264,13 @@ fn a_file_on_an_axis_is_announced_and_nothing_judged_is_said_so() {
     fs::write(&claims, judged).expect("written");
     let told = world.succeed(&run("graph=file:net.txt"));
     assert!(
-        told.contains("3 untested") && !told.contains("as in the committed"),
+        told.contains("2 untested") && !told.contains("as in the committed"),
         "{told}"
     );
     let compared = world.succeed(&["compare", "quick", "mine"]);
     let lost = compared.lines().find(|line| line.contains("verdicts  "));
     assert!(
-        lost.is_some_and(|line| line.ends_with("C7, C7f, C8")),
+        lost.is_some_and(|line| line.ends_with("C7, C8")),
         "{compared}"
     );
 }

@@ -1,4 +1,4 @@
-//! Random weighted-median problems, and the effect of the graph at equal computation.
+//! Random weighted-median problems, and the effect of the dual step size at equal computation.
 
 use harness_cell::ranges::BoundedInt;
 use harness_cell::{
@@ -68,26 +68,18 @@ enum Variant {
     Mspd,
     /// The same, with the printed dual step size, in which η replaces τ.
     MisprintedStep,
-    /// T = M = N with plain gossip.
-    SingleStep,
-    /// T = N/√γ and M = N√γ with plain gossip: the journal's schedule.
-    Balanced,
 }
 
 impl Experiment for EqualWork {
     fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let (graph, problem) = &*cell.shared::<Medians>()?;
-        let (gossip, root) = match self.method {
-            Variant::Mspd => (Gossip::chebyshev(graph), 1.0),
-            Variant::MisprintedStep => (Gossip::chebyshev(graph).misjudged(), 1.0),
-            Variant::SingleStep => (Gossip::plain(graph), 1.0),
-            Variant::Balanced => (Gossip::plain(graph), graph.gap.sqrt()),
+        let gossip = match self.method {
+            Variant::Mspd => Gossip::chebyshev(graph),
+            Variant::MisprintedStep => Gossip::chebyshev(graph).misjudged(),
         };
 
-        let count = *self.iterations as f64;
-        let inner = (count * root).round().max(1.0);
-        let mut method = PrimalDual::new(problem, &gossip, inner as u64);
-        for _ in 0..(count / root).round() as u64 {
+        let mut method = PrimalDual::new(problem, &gossip, *self.iterations);
+        for _ in 0..*self.iterations {
             cell.check_stop()?;
             method.step();
         }

@@ -4,4 +4,3 @@ pub(crate) mod equal_time;
 pub(crate) mod medians;
 pub(crate) mod schedules;
 pub(crate) mod superseded;
-pub(crate) mod tilts;

@@ -37,7 +37,6 @@ fn no_axis_takes_nonsense() {
             ("epsilon", &[-1.0, 0.0, 1e-310, 1e-5, f64::INFINITY]),
             ("step-factor", &[-1.0, 0.0, 1e-310, f64::INFINITY]),
             ("radius", &[-1.0, 0.0, 1e300, f64::INFINITY]),
-            ("strength", &[-3.0, -0.5, f64::INFINITY]),
         ],
     );
 }
@@ -192,7 +191,4 @@ fn statistics_know_the_laws_that_they_look_for() {
     // What cannot be told from one value is no number, and so meets nothing.
     assert!(statistic("time-in-dimension", &[rounds(16.0)]).is_nan());
     assert!(statistic("price-fall", &runs[..2]).is_nan());
-    let complete = Axes::new().with("graph", "complete");
-    let runs = [(complete, vec![("worst-error", 0.1)])];
-    assert!(statistic("network-factor", &runs).is_nan());
 }

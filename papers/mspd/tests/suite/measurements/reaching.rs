@@ -159,21 +159,13 @@ fn the_costs_of_each_version_of_mspd() {
 }
 
 #[test]
-fn the_costs_of_descent_with_plain_or_exact_averaging() {
+fn the_costs_of_descent_with_plain_averaging() {
     for communication_alone in [false, true] {
         let instance = Instance::new("path", 6, 1, communication_alone);
-        // Exact averaging crosses the five edges twice.
-        for (method, q, rounds) in [
-            ("descent", Gossip::plain(&instance.graph).averaging(), 1),
-            ("exact-descent", Gossip::exact(6), 10),
-        ] {
-            let sizes = |t: f64| [1.0, 0.3, 0.1].map(|first| first / t.sqrt()).to_vec();
-            instance.assert_costs(
-                method,
-                rounds,
-                &[(1, instance.descent_iterations(&q, 1, &sizes))],
-            );
-        }
+        let q = Gossip::plain(&instance.graph).averaging();
+        let sizes = |t: f64| [1.0, 0.3, 0.1].map(|first| first / t.sqrt()).to_vec();
+        let iterations = instance.descent_iterations(&q, 1, &sizes);
+        instance.assert_costs("descent", 1, &[(1, iterations)]);
     }
 }
 

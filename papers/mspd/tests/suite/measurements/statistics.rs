@@ -142,22 +142,3 @@ fn the_slowdown_is_compared_between_the_extreme_accuracies() {
     }
     near(&[statistic("price-fall", &runs)], &[3.0 / 5.0], 1e-12);
 }
-
-#[test]
-fn the_network_factor_is_that_of_the_worst_other_graph() {
-    for (star, expected) in [(0.6, 1.5), (0.3, 0.75), (f64::NAN, f64::NAN)] {
-        let runs = [
-            ("path", 0.1),
-            ("complete", 0.4),
-            ("star", star),
-            ("grid", 0.2),
-        ]
-        .map(|(graph, error)| {
-            (
-                Axes::new().with("graph", graph),
-                vec![("worst-error", error)],
-            )
-        });
-        near(&[statistic("network-factor", &runs)], &[expected], 1e-12);
-    }
-}

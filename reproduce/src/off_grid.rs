@@ -118,12 +118,6 @@ const IDENTICAL: &[Identical] = &[
         reason: NO_ARRIVAL,
     },
     Identical {
-        experiment: "sparsified-sgd/counterexample",
-        axis: "method",
-        values: &["dense", "dense-non-zeros"],
-        reason: SAME_UPDATE,
-    },
-    Identical {
         experiment: "sparsified-sgd/exact",
         axis: "method",
         values: &["dense", "dense-non-zeros"],

@@ -8,7 +8,7 @@ mod extremes;
 pub mod fast;
 pub mod method;
 pub mod problems;
-pub mod supplementary;
+mod supplementary;
 
 use harness_cell::{Paper, Runner};
 
@@ -20,7 +20,6 @@ use crate::experiments::nonconvex::Stationary;
 use crate::experiments::{contest, convex, convnet, demo, spectrum, table, text};
 use crate::experiments::{figure_1, figure_2, figure_3, lemma_1, theorem_2};
 use crate::problems::tasks::TaskSetup;
-use crate::supplementary::counterexample;
 use crate::supplementary::optimised::OptimisedFigure3;
 
 /// The paper's manifest and experiments.
@@ -52,8 +51,6 @@ pub static PAPER: Paper = Paper {
         include_str!("../manifest/supplementary/experiments.toml"),
         "\n#:file manifest/supplementary/findings.toml\n",
         include_str!("../manifest/supplementary/findings.toml"),
-        "\n#:file manifest/supplementary/self-tests.toml\n",
-        include_str!("../manifest/supplementary/self-tests.toml"),
     ),
     experiments: &[
         Runner::of::<demo::Demo>("demo"),
@@ -83,7 +80,6 @@ pub static PAPER: Paper = Paper {
         Runner::of::<Exact>("exact"),
         Runner::of::<spectrum::Spectrum>("spectrum"),
         // Supplementary work.
-        Runner::of::<counterexample::Divergence>("counterexample"),
         Runner::with_setup::<TaskSetup, OptimisedFigure3>("figure-3-optimised"),
     ],
     checks: &[],

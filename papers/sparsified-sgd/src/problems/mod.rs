@@ -8,7 +8,7 @@ pub(crate) mod local_steps;
 pub mod logistic;
 pub mod nonconvex;
 pub mod partition;
-pub mod quadratics;
+pub(crate) mod quadratics;
 pub(crate) mod rcv1;
 pub mod regression;
 pub(crate) mod tasks;

@@ -12,22 +12,3 @@ impl Gradients for Quadratic {
         }
     }
 }
-
-/// Example 1 of Beznosikov et al. (2020): fₚ(x) = ⟨aₚ, x⟩² + ¼‖x‖² for a₁ = (−3, 2, 2) and its two
-/// cyclic shifts. Row p is fₚ.
-#[derive(Clone, Copy, Debug)]
-pub struct Counterexample;
-
-impl Gradients for Counterexample {
-    fn add_gradient(&mut self, point: &[f64], rows: &[u32], factor: f64, out: &mut [f64]) {
-        let weight = factor / rows.len() as f64;
-        for row in rows {
-            let mut direction = [2.0; 3];
-            direction[*row as usize] = -3.0;
-            let inner: f64 = direction.iter().zip(point).map(|(a, x)| a * x).sum();
-            for ((out, a), x) in out.iter_mut().zip(direction).zip(point) {
-                *out += weight * (2.0 * inner * a + 0.5 * x);
-            }
-        }
-    }
-}

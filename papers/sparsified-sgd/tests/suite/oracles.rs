@@ -192,12 +192,6 @@ fn exact_numbers_of_a_regression() {
 #[test]
 fn cells_agree_with_closed_forms() {
     let scalars = |experiment: &str, axes: &[(&str, &str)]| run(&PAPER, experiment, axes).records;
-    let norm = &scalars(
-        "counterexample",
-        &[("method", "topk-noef"), ("steps", "200")],
-    )
-    .curves["norm"];
-    assert!((norm.values.last().expect("recorded") - 2324.81).abs() < 0.005);
     let price = scalars("level", &[("sparsity", "1")]).scalars["price"];
     assert!(price.abs() < 1e-12, "all is sent: {price}");
     // The grid's first step size of at least 2.

@@ -6,7 +6,6 @@ pub(crate) mod grids;
 pub(crate) mod idea;
 pub(crate) mod instance;
 mod optimiser;
-pub(crate) mod plain_weights;
 pub mod pursuit;
 pub(crate) mod race;
 pub(crate) mod running_time;

@@ -1,5 +1,5 @@
 //! First-order methods for strongly convex objectives, starting from θ = 0. The caller supplies the
-//! gradient, which may be exact, interpolated or noisy.
+//! gradient, which may be exact or interpolated.
 
 use kit_optimisers::Nesterov;
 
@@ -36,10 +36,8 @@ pub struct Method {
     gradient: Vec<f64>,
     /// The point u of the similar-triangles method.
     centre: Vec<f64>,
-    /// A_N and (Σ_{k ≤ N} A_k)/A_N of the similar-triangles method. With exact gradients the
-    /// suboptimality is at most ‖θ*‖²/(2A_N); the second value multiplies the bound on the gradient
-    /// error.
-    pub weights: [f64; 2],
+    /// The cumulative weight A of the similar-triangles method.
+    weight: f64,
 }
 
 impl Method {
@@ -56,7 +54,7 @@ impl Method {
             query: zero.clone(),
             gradient: zero.clone(),
             centre: zero,
-            weights: [0.0; 2],
+            weight: 0.0,
         }
     }
 
@@ -102,7 +100,7 @@ impl Method {
     /// oracle.
     fn similar_triangles_step(&mut self, mut oracle: impl FnMut(&[f64], &mut [f64])) {
         let mu = self.convexity;
-        let [old, sum] = self.weights;
+        let old = self.weight;
         let c = 1.0 + mu * old;
         // √c · √(c + 4LA) equals √(c² + 4LAc) but does not overflow.
         let root = c.sqrt() * (c + 4.0 * self.smoothness * old).sqrt();
@@ -121,7 +119,6 @@ impl Method {
             *x = (added * *u + old * *x) / new;
         }
 
-        let weight = if old <= LARGEST_WEIGHT { new } else { old };
-        self.weights = [weight, sum * (old / new) + 1.0];
+        self.weight = if old <= LARGEST_WEIGHT { new } else { old };
     }
 }

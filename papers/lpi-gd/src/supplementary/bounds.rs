@@ -1,24 +1,17 @@
-//! Comparisons of proven bounds with measured interpolation errors and suboptimalities.
-//!
-//! T1, T3, T5 and T6 refer to `SHEET.md`.
+//! The measured interpolation error, and its proven bound T1 of `SHEET.md`.
 
 use harness_cell::ranges::{OpenFraction, Positive};
 use harness_cell::{AxisError, CellContext, CellError, CellResult, Experiment, Outcome};
-use harness_numerics::kernels::norm;
 use harness_numerics::random::uniform;
 use libm::pow;
 use serde::Deserialize;
 
 use crate::bug;
-use crate::experiments::grids::{grid, grids};
-use crate::experiments::instance::Instance;
-use crate::experiments::setting::Setting;
+use crate::experiments::grids::grids;
 use crate::extremes::max_or_nan;
 use crate::fast::interpolation::Grid;
-use crate::fast::optimisers::{Method, Rule};
 use crate::problems::axes::{Degree, Dimension, PerAxis, Samples};
 use crate::problems::field::{Field, hoelder_constant};
-use crate::problems::logistic::Sum;
 use crate::problems::points::Points;
 
 /// Measures the pointwise interpolation error against m.
@@ -118,102 +111,5 @@ impl Experiment for Errors {
         // `polynomial` is the largest error on a polynomial of degree l, which should be exact.
         cell.scalars(&[("over-bound", over_bound), ("polynomial", polynomial)])?;
         Ok(Outcome::Done)
-    }
-}
-
-/// Checks the bounds for inexact gradients along a run.
-#[derive(Debug, Deserialize)]
-#[serde(deny_unknown_fields, rename_all = "kebab-case")]
-pub(crate) struct Bounds {
-    per_axis: PerAxis,
-    degree: Degree,
-    /// Whether to use the bounds for exact gradients, as a control.
-    #[serde(default)]
-    errors_left_out: bool,
-}
-
-impl Experiment for Bounds {
-    fn validate(&self) -> Result<(), AxisError> {
-        grid("per-axis", self.per_axis.size(), 1, self.degree).map(|_| ())
-    }
-
-    fn run(&self, cell: &CellContext<'_>) -> CellResult {
-        let instance = &*cell.shared::<Setting>()?;
-        let dimension = instance.points.dimension();
-        let grid = grid("per-axis", self.per_axis.size(), dimension, self.degree).map_err(bug)?;
-        let weights = grid.mean_weights(&instance.points, &instance.weights);
-        let (sum, _) = instance.surrogate(&grid.nodes(), &weights);
-
-        for (name, rule) in [("gd", Rule::Gd), ("agd", Rule::Agd), ("stm", Rule::Stm)] {
-            cell.scalar(name, self.worst_ratio(rule, &sum, instance, cell)?)?;
-        }
-        Ok(Outcome::Done)
-    }
-}
-
-impl Bounds {
-    /// Returns the largest ratio of the suboptimality to its bound in the first 10σ steps on `sum`.
-    fn worst_ratio(
-        &self,
-        rule: Rule,
-        sum: &Sum,
-        instance: &Instance,
-        cell: &CellContext<'_>,
-    ) -> Result<f64, CellError> {
-        let [l, mu] = instance.loss.constants();
-        let sigma = l / mu;
-        // For the similar-triangles method, the inexact oracle has the constants 2L and μ/2.
-        let constants = if rule == Rule::Stm {
-            [2.0 * l, 0.5 * mu]
-        } else {
-            [l, mu]
-        };
-        let parameters = instance.mean.minimiser.len();
-        let mut method = Method::new(rule, constants, parameters);
-
-        let mut exact = vec![0.0; parameters];
-        let mut max_error = 0.0_f64;
-        let mut worst = 0.0_f64;
-        while (method.steps as f64) < 10.0 * sigma {
-            cell.check_stop()?;
-            method.step(|theta, out| {
-                sum.gradient(theta, out);
-                instance.mean.sum.gradient(theta, &mut exact);
-                let squares = exact.iter().zip(&*out).map(|(x, y)| (x - y) * (x - y));
-                max_error = max_or_nan(max_error, squares.sum::<f64>().sqrt());
-            });
-
-            let error = if self.errors_left_out { 0.0 } else { max_error };
-            let bound = suboptimality_bound(rule, &method, error, instance);
-            worst = max_or_nan(worst, instance.mean.excess(method.iterate()) / bound);
-        }
-        Ok(worst)
-    }
-}
-
-/// Returns the bound on a method's current suboptimality, if no gradient was off by more than `error`.
-fn suboptimality_bound(rule: Rule, method: &Method, error: f64, instance: &Instance) -> f64 {
-    let [l, mu] = instance.loss.constants();
-    let sigma = l / mu;
-    let t = method.steps as f64;
-    let squared_error = error * error;
-
-    match rule {
-        // Bound T6.
-        Rule::Stm => {
-            let [weight, factor] = method.weights;
-            let distance = norm(&instance.mean.minimiser);
-            let delta = squared_error * (1.0 / mu + 0.5 / l);
-            0.5 * distance * distance / weight + delta * factor
-        }
-        // Bound T5.
-        Rule::Agd => {
-            let rate = (1.0 - 1.0 / sigma.sqrt()).sqrt();
-            let remainder = pow(rate, t);
-            let added = (2.0 / mu).sqrt() * error * (1.0 - remainder) / (1.0 - rate);
-            pow(remainder * (2.0 * instance.initial_gap).sqrt() + added, 2.0)
-        }
-        // Bound T3.
-        _ => pow(1.0 - 1.0 / sigma, t) * instance.initial_gap + 0.5 * squared_error / mu,
     }
 }

@@ -1,5 +1,3 @@
 //! The code that only `manifest/supplementary/` runs. The paper's page needs none of it.
 
 pub(crate) mod bounds;
-pub(crate) mod quadratic;
-pub mod quadratic_loss;

@@ -41,7 +41,7 @@ fn axes_take_no_nonsense() {
 /// Returns the validation error for some axes, or `None` if they are valid.
 fn refusal(experiment: &str, axes: &[(&str, &str)]) -> Option<String> {
     let runs = match experiment {
-        "degrees" => "labels",
+        "rough-labels" => "labels",
         "dimensions" => "nodes",
         _ => "race",
     };
@@ -53,7 +53,7 @@ fn refusal(experiment: &str, axes: &[(&str, &str)]) -> Option<String> {
 #[test]
 fn axes_that_do_not_go_together_are_refused() {
     for (experiment, axes, says) in [
-        ("degrees", "degree=3 coarsest=4", "coarsest`: 4 nodes"),
+        ("rough-labels", "degree=3 coarsest=4", "coarsest`: 4 nodes"),
         ("dimensions", "dimension=3 finest=300", "finest`: 2"),
         (
             "race",
@@ -125,7 +125,7 @@ fn a_tuned_grid_is_coarser_than_the_rules_and_still_fine_enough() {
     for method in ["lpi-agd", "coreset-agd"] {
         let [rule, tuned] = ["rule", "tuned"].map(|grid| {
             let axes = [("method", method), ("grid", grid), ("target", "1e-4")];
-            run(&PAPER, "tuned-line", &axes).records.scalars
+            run(&PAPER, "race", &axes).records.scalars
         });
         assert!(tuned["points"] < rule["points"], "{method}");
         assert!(

@@ -10,11 +10,10 @@ use lpi_gd::problems::field::Field;
 use lpi_gd::problems::logistic::{Label, Logistic, Mean};
 use lpi_gd::problems::points::Points;
 use lpi_gd::problems::tasks::Tasks;
-use lpi_gd::supplementary::quadratic_loss::{Quadratic, amplification, curvatures};
 use rand::SeedableRng;
 use rand_chacha::ChaCha8Rng;
 
-use crate::{close, near};
+use crate::close;
 
 fn fraction(x: f64) -> f64 {
     x - libm::floor(x)
@@ -177,39 +176,4 @@ fn random_points_leave_the_floor_of_their_variance() {
         sum += tasks.floor(tasks.data().0, &weights);
     }
     close(2000.0 * sum / 400.0, 0.009_495_9, 0.15);
-}
-
-#[test]
-fn quadratics_have_their_closed_forms() {
-    let field = Field::Cosines(vec![2.0, 4.0, 6.0, 8.0], vec![0.5, 1.0, 1.5, 2.0]);
-    let points = spread(1000, &LINE);
-    let grid = Grid::new(20, 1, 2).expect("a possible grid");
-    let weights = grid.mean_weights(&points, &points.equal_weights());
-    let mean = Quadratic::new(&field, 100.0, &points, &points.equal_weights());
-    let surrogate = Quadratic::new(&field, 100.0, &grid.nodes(), &weights);
-    let first = mean.excess(&[0.0; 4]);
-    let linear = [0.103_171_91, 0.148_819_36, 0.450_389_19, 0.991_182];
-    near(&[0, 1, 2, 3].map(|j: usize| mean.0[j].1), &linear, 1e-7);
-    close(first, 1.732_790_641_960_918, 1e-12);
-    close(mean.excess(&surrogate.minimiser()), 2.430_245_74e-8, 1e-5);
-    for (rule, fraction, expected) in [
-        (Rule::Gd, 1e-4, 400),
-        (Rule::Gd, 1e-6, 630),
-        (Rule::Agd, 1e-4, 57),
-        (Rule::Agd, 1e-6, 82),
-    ] {
-        let mut method = mean.method(rule);
-        while mean.excess(method.iterate()) > fraction * first {
-            method.step(|theta, out| surrogate.gradient(theta, out));
-        }
-        let steps = method.steps;
-        assert!(steps.abs_diff(expected) <= 1, "{rule:?}: {steps}");
-    }
-}
-
-#[test]
-fn momentum_amplifies_noise_by_its_closed_form() {
-    for (sigma, expected) in [(10.0, 1.397_147), (100.0, 3.165_435), (1000.0, 8.787_787)] {
-        close(amplification(&curvatures(sigma, 20)), expected, 1e-6);
-    }
 }

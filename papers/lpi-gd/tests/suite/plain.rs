@@ -111,17 +111,3 @@ fn every_optimiser_agrees() {
         }
     }
 }
-
-#[test]
-fn the_test_of_the_plain_weights_is_met_only_at_their_own_degree() {
-    for dimension in 1..=3 {
-        for (higher, expected) in [(false, 1.0), (true, 0.0)] {
-            let axes = format!(
-                "dimension={dimension} degree=2 per-axis=7 samples=5 higher-degree={higher}"
-            );
-            let metrics = harness_testkit::Cells::new(&PAPER).run("plain-weights", &axes, &[]);
-            metrics.assert("is-exact", expected);
-            metrics.assert("agrees", expected);
-        }
-    }
-}

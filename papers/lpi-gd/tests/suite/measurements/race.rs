@@ -219,11 +219,6 @@ fn coresets_and_random_subsets_get_the_standard_grid() {
 
     for (method, rule, points) in [
         ("coreset-agd", Rule::Agd, coreset(&problem.data, 2, m)),
-        (
-            "feature-coreset-agd",
-            Rule::Agd,
-            coreset(&problem.data, 1, m),
-        ),
         ("subset-gd", Rule::Gd, equally_weighted(&subset)),
         ("subset-agd", Rule::Agd, equally_weighted(&subset)),
     ] {

@@ -1,8 +1,6 @@
 //! The code that only `manifest/supplementary/` runs. The paper's page needs none of it.
 
 pub(crate) mod convnet;
-pub mod directions;
-pub(crate) mod full_batch;
 mod minimum;
 pub(crate) mod network;
 pub(crate) mod noise_floor;

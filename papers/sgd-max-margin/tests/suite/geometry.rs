@@ -7,7 +7,6 @@ use sgd_max_margin::problems::losses::Loss;
 use sgd_max_margin::problems::sampler::Order;
 use sgd_max_margin::problems::separator::{NoSeparator, Rows, nonnegative_least_squares, separate};
 use sgd_max_margin::problems::theory::{distance, limit};
-use sgd_max_margin::supplementary::directions::{angle, polynomial_limit};
 
 use crate::{close, fixed, seeded_rng, vectors_close};
 
@@ -38,13 +37,6 @@ fn fixed_instance() {
     ] {
         assert!(close(limit(&set, Loss::Logistic, order, 1), known, 1e-8));
     }
-    let other = polynomial_limit(&set);
-    assert!(angle(&other, &[0.895_609_431_7, 1.178_793_183_4]) < 1e-8);
-    assert!(close(
-        angle(&other, &separator.weights),
-        0.135_674_739_564,
-        1e-8
-    ));
 }
 
 /// Planted sets have the separator, multipliers and curvatures that they were made with.

@@ -97,7 +97,6 @@ fn axes_take_no_nonsense() {
             ("start", &[-1.0, f64::INFINITY]),
             ("step", POSITIVE),
             ("step-factor", POSITIVE),
-            ("steps", COUNT),
             ("time", COUNT),
             ("weight-decay", &[-0.1, f64::INFINITY]),
         ],
@@ -120,7 +119,7 @@ fn axes_that_do_not_go_together_are_refused() {
             "rows`: this value of `data` requires",
         ),
         (
-            "tails",
+            "noise-floor",
             "data=planted dimension=4 rows=8",
             "data`: this experiment",
         ),
@@ -184,11 +183,12 @@ fn a_decaying_step_costs_the_root_of_the_epochs() {
         let axes = [
             ("data", "planted"),
             ("rows", "8"),
+            ("sampler", "with-replacement"),
             ("epochs", "40000"),
             ("step-factor", "10"),
             ("schedule", schedule),
         ];
-        let run = run(&PAPER, "decaying-steps", &axes);
+        let run = run(&PAPER, "gaussian", &axes);
         *run.records.curves["loss"].values.last().expect("recorded")
     };
     assert!(close(loss("decaying") / loss("constant"), 100.0, 0.2));

@@ -17,7 +17,7 @@ use crate::experiments::{
     scalar_limit, system_limit, weights,
 };
 use crate::problems::embedding::EmbeddedMnist;
-use crate::supplementary::{fractional, hidden_path};
+use crate::supplementary::hidden_path;
 
 /// The paper's manifest and experiments.
 pub static PAPER: Paper = Paper {
@@ -59,9 +59,7 @@ pub static PAPER: Paper = Paper {
         Runner::of::<random_weights::NoisyWeights>("noisy-weights"),
         Runner::of::<random_weights::PureNoise>("noise-alone"),
         // Supplementary work.
-        Runner::of::<hidden_path::OnSynthetic>("synthetic-path"),
-        Runner::with_setup::<EmbeddedMnist, hidden_path::OnMnist>("mnist-path"),
-        Runner::with_setup::<fractional::Weights, fractional::Fractional>("fractional-weights"),
+        Runner::of::<hidden_path::Training>("synthetic-path"),
     ],
     checks: &[],
 };

@@ -96,7 +96,6 @@ impl Exponents {
             ("trend-ratio", diagnostics.trend[self.smoothing() as usize]),
             ("training-loss", network.outcome.loss),
             ("epochs", network.outcome.epochs as f64),
-            ("updates", network.outcome.updates as f64),
         ];
         cell.at(network.depth as u64, &values)
     }

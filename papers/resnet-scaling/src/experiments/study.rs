@@ -14,7 +14,7 @@ use super::summary::NetworkSummary;
 use crate::fast::diagnostics::{Diagnostics, neural_error};
 use crate::fast::network::{Activation, Delta, Identity, Network, Relu, Softplus, Tanh};
 use crate::fast::passes::Passes;
-use crate::fast::training::{Plan, Steps, Stop, adam, train_with};
+use crate::fast::training::{Plan, Steps, adam, train_with};
 use crate::problems::data::{SYNTHETIC_SAMPLES, Samples};
 
 /// The training data, which also determine the width.
@@ -78,7 +78,6 @@ pub(crate) struct Study {
     steps: Option<Steps>,
     /// Adam's learning rate at every depth, as an alternative to `steps`.
     learning_rate: Option<Positive>,
-    stop: Option<Stop>,
     tolerance: Positive,
     max_epochs: BoundedInt<0, 1_000_000>,
     depth_ratio: Within<1, 1_000>,
@@ -219,7 +218,6 @@ impl Study {
         };
         let plan = Plan {
             method,
-            stop: self.stop.unwrap_or_default(),
             tolerance: *self.tolerance,
             max_epochs: *self.max_epochs,
             trains_constant: self.trains_constant,

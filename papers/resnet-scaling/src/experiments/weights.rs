@@ -7,7 +7,7 @@ use serde::Deserialize;
 use super::study::{ActivationKind, Depth};
 use crate::fast::network::{Delta, Identity, Network, Relu, Softplus, Tanh};
 use crate::fast::passes::Passes;
-use crate::fast::training::{Steps, Stop, train};
+use crate::fast::training::{Steps, train};
 use crate::problems::data::{SYNTHETIC_SAMPLES, Samples};
 
 /// One network, trained on the synthetic task. The curve's step is the layer.
@@ -36,7 +36,7 @@ impl Experiment for Weights {
         let depth = self.depth.size();
         let samples = Samples::synthetic(SYNTHETIC_SAMPLES, &mut cell.stream("data")?);
         let mut network = Network::draw(self.delta, depth, &mut cell.stream("init")?);
-        let plan = (self.steps, Stop::Epoch, *self.tolerance, *self.max_epochs);
+        let plan = (self.steps, *self.tolerance, *self.max_epochs);
         let mut passes = Passes::new(depth);
         let mut rng = cell.stream("order")?;
         let outcome = train(&mut passes, &mut network, &samples, plan, &mut rng);

@@ -242,27 +242,16 @@ impl<T: Real, const D: usize, const P: usize> Passes<T, D, P> {
 
     /// Takes one training step on a batch (x, y) and returns its mean squared error before the
     /// update.
+    #[inline(never)]
     pub fn step<A: Activation>(
         &mut self,
         network: &mut Network<T, D>,
         batch: &[Panel<T, D>; 2],
         method: &mut Method<T>,
     ) -> f64 {
-        self.step_above::<A>(network, batch, method, 0.0)
-    }
-
-    /// Like [`step`](Self::step), but skips the update if the error is below `tolerance`.
-    #[inline(never)]
-    pub fn step_above<A: Activation>(
-        &mut self,
-        network: &mut Network<T, D>,
-        batch: &[Panel<T, D>; 2],
-        method: &mut Method<T>,
-        tolerance: f64,
-    ) -> f64 {
         widest_call(
             #[inline(always)]
-            || self.forward_backward::<A>(network, batch, method, tolerance),
+            || self.forward_backward::<A>(network, batch, method),
         )
     }
 
@@ -272,7 +261,6 @@ impl<T: Real, const D: usize, const P: usize> Passes<T, D, P> {
         network: &mut Network<T, D>,
         [x, y]: &[Panel<T, D>; 2],
         method: &mut Method<T>,
-        tolerance: f64,
     ) -> f64 {
         let depth = network.depth();
         let block = Network::<T, D>::BLOCK;
@@ -289,9 +277,6 @@ impl<T: Real, const D: usize, const P: usize> Passes<T, D, P> {
 
         let count = (BATCH * D) as f64;
         let loss = squared_distance(&self.h, y) / count;
-        if loss < tolerance {
-            return loss;
-        }
 
         // The gradient of the mean squared error with respect to the output.
         let factor = T::from_f64(2.0 / count);

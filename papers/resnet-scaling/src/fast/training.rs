@@ -50,27 +50,13 @@ pub(crate) fn adam<const D: usize>(network: &Network<f32, D>, step_size: f64) ->
     ))
 }
 
-/// The loss that must fall below the tolerance.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize)]
-#[serde(rename_all = "kebab-case")]
-pub enum Stop {
-    /// The mean loss of an epoch, as in the authors' code.
-    #[default]
-    Epoch,
-    /// The loss of one batch, whose update is then skipped.
-    Batch,
-}
-
 /// The outcome of a training run.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct TrainingOutcome {
-    /// The mean of the last epoch's batch losses, each taken before its update. If one batch ended
-    /// the training, that batch's loss; infinite if no epoch ran.
+    /// The mean of the last epoch's batch losses, each taken before its update; infinite if no epoch ran.
     pub loss: f64,
     /// The number of epochs started.
     pub epochs: u64,
-    /// The number of parameter updates.
-    pub updates: u64,
     /// Whether the loss fell below the tolerance.
     pub converged: bool,
 }
@@ -96,7 +82,6 @@ impl Progress {
             outcome: TrainingOutcome {
                 loss: f64::INFINITY,
                 epochs: 0,
-                updates: 0,
                 converged: false,
             },
             tolerance,
@@ -139,12 +124,11 @@ pub fn train<A: Activation, const D: usize, const P: usize>(
     passes: &mut Passes<f32, D, P>,
     network: &mut Network<f32, D>,
     samples: &Samples<D>,
-    (steps, stop, tolerance, max_epochs): (Steps, Stop, f64, u64),
+    (steps, tolerance, max_epochs): (Steps, f64, u64),
     rng: &mut impl Rng,
 ) -> TrainingOutcome {
     let plan = Plan {
         method: steps.method(network),
-        stop,
         tolerance,
         max_epochs,
         trains_constant: false,
@@ -155,7 +139,6 @@ pub fn train<A: Activation, const D: usize, const P: usize>(
 /// The optimiser and the stopping rule of a training run.
 pub(crate) struct Plan {
     pub(crate) method: Method<f32>,
-    pub(crate) stop: Stop,
     /// The target loss.
     pub(crate) tolerance: f64,
     pub(crate) max_epochs: u64,
@@ -174,10 +157,6 @@ pub(crate) fn train_with<A: Activation, const D: usize, const P: usize>(
     let mut order: Vec<u32> = (0..samples.0.len() as u32).collect();
     let mut batch: [Panel<f32, D>; 2] = [[[0.0; BATCH]; D]; 2];
     let mut progress = Progress::new(plan.tolerance, plan.max_epochs);
-    let batch_tolerance = match plan.stop {
-        Stop::Batch => plan.tolerance,
-        Stop::Epoch => 0.0,
-    };
 
     while progress.start_epoch() {
         shuffle(rng, &mut order);
@@ -185,21 +164,13 @@ pub(crate) fn train_with<A: Activation, const D: usize, const P: usize>(
         for rows in order.chunks_exact(BATCH) {
             samples.gather(rows, &mut batch);
             let old_delta = network.scales[0];
-            let loss = passes.step_above::<A>(network, &batch, &mut plan.method, batch_tolerance);
+            let loss = passes.step::<A>(network, &batch, &mut plan.method);
             if plan.trains_constant {
                 // Apart from its ε, Adam ignores the gradient's scale, so its step for δ is that for c.
                 let step = network.scales[0] - old_delta;
                 network.scales[0] = old_delta + step / network.depth() as f32;
             }
-            if loss < batch_tolerance {
-                return TrainingOutcome {
-                    loss,
-                    converged: true,
-                    ..progress.outcome
-                };
-            }
             sum += loss;
-            progress.outcome.updates += 1;
         }
         progress.end_epoch(sum / (order.len() / BATCH) as f64);
     }

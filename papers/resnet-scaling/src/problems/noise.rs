@@ -1,8 +1,6 @@
-//! Brownian and fractional noise in the weights.
+//! Brownian noise in the weights.
 
 use harness_numerics::kernels::axpy;
-use harness_numerics::normal::fill_inverted;
-use rand::Rng;
 
 use super::smooth::{Coefficients, sin_cos_2pi};
 use crate::fast::network::{Activation, Tanh};
@@ -41,45 +39,4 @@ pub fn noisy_output(coefficients: &Coefficients, alpha: f64, noise: &[f64]) -> V
         }
     }
     h
-}
-
-/// Returns the autocovariance of unit-variance fractional Gaussian noise at the given lag.
-pub fn covariance(hurst: f64, lag: usize) -> f64 {
-    let power = |k: f64| libm::pow(k.abs(), 2.0 * hurst);
-    let k = lag as f64;
-    0.5 * (power(k + 1.0) - 2.0 * power(k) + power(k - 1.0))
-}
-
-/// Draws `steps` rows of `columns` independent fractional Gaussian noises of variance 1, by the
-/// Durbin–Levinson recursion. Each value is its best linear prediction from the earlier ones plus a
-/// Gaussian innovation.
-pub fn fractional_noise(hurst: f64, steps: usize, columns: usize, rng: &mut impl Rng) -> Vec<f64> {
-    let mut rows = vec![0.0; steps * columns];
-    let mut coefficients: Vec<f64> = Vec::new();
-    let mut variance = 1.0;
-    for step in 0..steps {
-        if step > 0 {
-            let predicted: f64 = coefficients
-                .iter()
-                .enumerate()
-                .map(|(index, c)| c * covariance(hurst, step - 1 - index))
-                .sum();
-            let reflection = (covariance(hurst, step) - predicted) / variance;
-            let reversed: Vec<f64> = coefficients.iter().rev().copied().collect();
-            axpy(-reflection, &reversed, &mut coefficients);
-            coefficients.push(reflection);
-            variance *= 1.0 - reflection * reflection;
-        }
-
-        let (past, remaining) = rows.split_at_mut(step * columns);
-        let row = &mut remaining[..columns];
-        fill_inverted(rng, row);
-        for draw in &mut *row {
-            *draw *= f64::sqrt(variance);
-        }
-        for (past, coefficient) in past.rchunks_exact(columns).zip(&coefficients) {
-            axpy(*coefficient, past, row);
-        }
-    }
-    rows
 }

@@ -10,17 +10,16 @@ use crate::experiments::mnist::has_diverged;
 use crate::experiments::study::{ActivationKind, Depth};
 use crate::fast::network::{Activation, Delta, Identity, Network, Relu, Softplus, Tanh};
 use crate::fast::passes::{BATCH, Passes, forward, squared_distance};
-use crate::fast::training::{Plan, Stop, adam, train_with};
+use crate::fast::training::{Plan, adam, train_with};
 use crate::problems::data::{SYNTHETIC_SAMPLES, Samples};
-use crate::problems::embedding::{EmbeddedMnist, PADDED_WIDTH, WIDTH};
 
 /// The number of layers whose steps are summed to estimate the Hurst exponent.
 const SPAN: usize = 16;
 
-/// One network, trained by Adam.
+/// One network, trained by Adam on the paper's synthetic task.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
-struct Training {
+pub(crate) struct Training {
     activation: ActivationKind,
     delta: Delta,
     depth: Depth,
@@ -31,47 +30,20 @@ struct Training {
     max_epochs: BoundedInt<1, 1_000_000>,
 }
 
-/// A network on the paper's synthetic task.
-#[derive(Debug, Deserialize)]
-pub(crate) struct OnSynthetic(Training);
-
-impl Experiment for OnSynthetic {
+impl Experiment for Training {
     fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let samples = Samples::synthetic(SYNTHETIC_SAMPLES, &mut cell.stream("data")?);
-        self.0.run::<10, 16>(cell, &samples)
-    }
-}
-
-/// A network on embedded MNIST.
-#[derive(Debug, Deserialize)]
-pub(crate) struct OnMnist(Training);
-
-impl Experiment for OnMnist {
-    fn run(&self, cell: &CellContext<'_>) -> CellResult {
-        match &*cell.shared::<EmbeddedMnist>()? {
-            Ok([training, _]) => self.0.run::<WIDTH, PADDED_WIDTH>(cell, training),
-            Err(reason) => Ok(Outcome::Skipped {
-                reason: reason.clone(),
-            }),
-        }
+        let run = match self.activation {
+            ActivationKind::Tanh => Self::train::<Tanh, 10, 16>,
+            ActivationKind::Relu => Self::train::<Relu, 10, 16>,
+            ActivationKind::Nsp => Self::train::<Softplus, 10, 16>,
+            ActivationKind::Identity => Self::train::<Identity, 10, 16>,
+        };
+        run(self, cell, &samples)
     }
 }
 
 impl Training {
-    fn run<const D: usize, const P: usize>(
-        &self,
-        cell: &CellContext<'_>,
-        samples: &Samples<D>,
-    ) -> CellResult {
-        let run = match self.activation {
-            ActivationKind::Tanh => Self::train::<Tanh, D, P>,
-            ActivationKind::Relu => Self::train::<Relu, D, P>,
-            ActivationKind::Nsp => Self::train::<Softplus, D, P>,
-            ActivationKind::Identity => Self::train::<Identity, D, P>,
-        };
-        run(self, cell, samples)
-    }
-
     fn train<A: Activation, const D: usize, const P: usize>(
         &self,
         cell: &CellContext<'_>,
@@ -81,7 +53,6 @@ impl Training {
         let mut network = Network::draw(self.delta, depth, &mut cell.stream("init")?);
         let plan = Plan {
             method: adam(&network, *self.learning_rate),
-            stop: Stop::Epoch,
             tolerance: *self.tolerance,
             max_epochs: *self.max_epochs,
             trains_constant: false,

@@ -2,7 +2,7 @@
 
 use harness_numerics::normal::fill_inverted;
 use resnet_scaling::fast::network::{Activation, Identity, Softplus, Tanh};
-use resnet_scaling::problems::noise::{coarsened, covariance, fractional_noise, noisy_output};
+use resnet_scaling::problems::noise::{coarsened, noisy_output};
 use resnet_scaling::problems::scalar::{Equation, Paths, squared_errors};
 use resnet_scaling::problems::smooth::{Coefficients, largest_distance, squared_distance};
 use resnet_scaling::problems::system;
@@ -187,28 +187,6 @@ fn noise_in_the_weights_has_the_exact_second_moment() {
     }
     let exact = square * (libm::pow(1.0 + 0.75 / 32.0, 32.0) - 1.0);
     near(sum / exact, 1.0, 0.1);
-}
-
-#[test]
-fn fractional_noise_has_its_covariance_at_every_scale() {
-    let (steps, lanes) = (16, 20_000);
-    for hurst in [0.5, 0.7, 0.9] {
-        let fine = fractional_noise(hurst, steps, lanes, &mut seeded_rng(10));
-        let coarse = coarsened(&fine, lanes, 4, libm::pow(4.0, -hurst));
-        for (rows, distance) in [
-            (&fine, 0),
-            (&fine, 1),
-            (&fine, 9),
-            (&coarse, 0),
-            (&coarse, 3),
-        ] {
-            let last = rows.len() / lanes - 1;
-            let row = |number: usize| &rows[number * lanes..][..lanes];
-            let pairs = row(last).iter().zip(row(last - distance));
-            let found = pairs.map(|(a, b)| a * b).sum::<f64>() / lanes as f64;
-            near(found, covariance(hurst, distance), 0.03);
-        }
-    }
 }
 
 #[test]

@@ -21,7 +21,6 @@ use resnet_scaling::fast::network::{
     Activation, Delta, Identity, Network, Relu, Smoothing, Softplus, Tanh,
 };
 use resnet_scaling::fast::passes::{BATCH, Method, Panel, Passes};
-use resnet_scaling::fast::training::{Steps, Stop, train};
 use resnet_scaling::problems::data::{Samples, convolution, target};
 
 fn seeded_rng(seed: u64) -> ChaCha8Rng {
@@ -56,8 +55,6 @@ fn no_axis_takes_nonsense() {
             ("fine-grid", &[0.0, 1.0, 2.5, 65.0]),
             ("alpha", &[-0.1, f64::INFINITY]),
             ("excess", &[-1.5, f64::INFINITY]),
-            ("hurst", &[0.4, 1.0, 2.0]),
-            ("draws", COUNT),
             ("entry", &[-1.0, 2.5, 100.0]),
         ],
     );
@@ -462,27 +459,4 @@ fn one_depth_above_the_target_leaves_no_numbers() {
     assert!(scalars["alpha"].is_nan() && scalars["neural-over-linear"].is_nan());
     near(scalars["unconverged"], 2.0, 0.0);
     assert!(run.records.curves["max-norm"].values[0] > 0.0);
-}
-
-#[test]
-fn a_training_that_ends_at_a_batch_does_not_take_its_step() {
-    let samples = Samples::<10>::synthetic(1024, &mut seeded_rng(10));
-    let start = Network::<f32, 10>::draw(Delta::Shared, 64, &mut seeded_rng(11));
-    let trained = |stop: Stop, tolerance: f64| {
-        let (mut passes, mut network) = (Passes::new(64), start.clone());
-        let plan = (Steps::Released, stop, tolerance, 20);
-        let course = train::<Tanh, 10, 16>(
-            &mut passes,
-            &mut network,
-            &samples,
-            plan,
-            &mut seeded_rng(12),
-        );
-        assert!(course.converged && course.loss < tolerance, "{course:?}");
-        (course.updates, network)
-    };
-    // Vectors of unit length have a loss of at most 4/10.
-    assert_eq!(trained(Stop::Batch, 0.5), (0, start.clone()));
-    assert_eq!(trained(Stop::Epoch, 0.5).0, 32);
-    assert!((1..trained(Stop::Epoch, 0.01).0).contains(&trained(Stop::Batch, 0.01).0));
 }

@@ -9,7 +9,7 @@ use kit_optimisers::{Adam, Betas};
 use resnet_scaling::PAPER;
 use resnet_scaling::fast::network::{Delta, Network, Tanh};
 use resnet_scaling::fast::passes::{BATCH, Method, Passes, output};
-use resnet_scaling::fast::training::{Steps, Stop, train};
+use resnet_scaling::fast::training::{Steps, train};
 use resnet_scaling::method::{Exponents, Summary, plain};
 use resnet_scaling::problems::data::Samples;
 
@@ -119,7 +119,7 @@ fn training_and_the_exponents_agree() {
     for depth in [3, 6, 12] {
         let mut network = Network::draw(Delta::Shared, depth, &mut seeded_rng(3));
         untrained.push(to_plain(&network.widened()));
-        let plan = (Steps::Released, Stop::Epoch, 0.01, EPOCHS);
+        let plan = (Steps::Released, 0.01, EPOCHS);
         let (passes, rng) = (&mut Passes::new(depth), &mut seeded_rng(4));
         assert!(train::<Tanh, D, 16>(passes, &mut network, &samples, plan, rng).converged);
         let trained = to_plain(&network.widened());

@@ -24,7 +24,6 @@ pub(super) struct Trained {
     pub(super) network: NaiveNetwork,
     /// The loss of each epoch.
     pub(super) losses: Vec<f64>,
-    pub(super) updates: usize,
 }
 
 impl<'a, const D: usize, const P: usize> Trainer<'a, D, P> {
@@ -84,30 +83,19 @@ impl<'a, const D: usize, const P: usize> Trainer<'a, D, P> {
 
     /// Trains on samples that are reshuffled in every epoch.
     pub(super) fn train(mut self, samples: &[Sample], mut rng: ChaCha8Rng) -> Trained {
-        let stops_at_batch = self.cell.text("stop") == "batch";
         let mut samples = samples.to_vec();
         let mut losses = Vec::new();
-        let mut updates = 0;
-        'training: while !should_stop(self.cell, &losses) {
+        while !should_stop(self.cell, &losses) {
             shuffle(&mut rng, &mut samples);
             let mut batch_losses = Vec::new();
             for batch in samples.chunks_exact(32) {
-                let before = self.network.clone();
-                let loss = self.step(batch);
-                if stops_at_batch && loss < self.cell.number("tolerance") {
-                    self.network = before;
-                    losses.push(loss);
-                    break 'training;
-                }
-                batch_losses.push(loss);
-                updates += 1;
+                batch_losses.push(self.step(batch));
             }
             losses.push(mean(&batch_losses));
         }
         Trained {
             network: self.network(),
             losses,
-            updates,
         }
     }
 }

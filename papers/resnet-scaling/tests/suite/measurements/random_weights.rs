@@ -1,9 +1,7 @@
 //! Networks whose weights contain noise.
 
-use harness_testkit::near;
 use libm::{pow, tanh};
 use rand::Rng;
-use resnet_scaling::problems::noise;
 
 use super::cell::TestCell;
 use super::formulas::{
@@ -78,19 +76,5 @@ fn the_effect_of_noise_is_measured_on_the_same_paths_at_every_depth() {
             distances.push(distance(&output(&weights, &motion, depth), &noiseless));
         }
         cell.assert_at(depth, "noise", root_mean_square(&distances));
-    }
-}
-
-/// A sum of n increments of fractional Brownian motion has the variance n^(2H).
-#[test]
-fn the_covariances_of_fractional_noise_add_up_to_its_variance() {
-    for n in 1..6_usize {
-        let mut variance = 0.0;
-        for i in 0..n {
-            for j in 0..n {
-                variance += noise::covariance(0.7, i.abs_diff(j));
-            }
-        }
-        near(&[variance], &[pow(n as f64, 1.4)], 1e-12);
     }
 }

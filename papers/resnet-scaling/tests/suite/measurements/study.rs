@@ -16,7 +16,6 @@ struct Row {
     depth: usize,
     loss: f64,
     epochs: usize,
-    updates: usize,
     is_converged: bool,
     metrics: Metrics,
     calibrated_error: f64,
@@ -54,7 +53,6 @@ fn recompute(cell: &TestCell, samples: &[Sample], depths: &[usize]) -> Vec<Row> 
             depth,
             loss,
             epochs,
-            updates: trained.updates,
             is_converged: loss < cell.number("tolerance"),
             metrics: trained.network.measure(samples),
             calibrated_error,
@@ -129,7 +127,6 @@ fn check_study(cell: &TestCell, rows: &[Row]) {
     check_common_metrics(cell, rows);
     for row in rows {
         cell.assert_at(row.depth, "epochs", row.epochs as f64);
-        cell.assert_at(row.depth, "updates", row.updates as f64);
         cell.assert_at(row.depth, "increment-ratio", row.metrics.increment_ratio);
         cell.assert_at(row.depth, "path-variation", row.metrics.path_variation);
         cell.assert_at(row.depth, "bend", row.metrics.bend);
@@ -367,13 +364,6 @@ fn training_stops_when_the_loss_stalls() {
     let axes = format!("{SMALL_NETWORKS} data=synthetic tolerance=1e-9 max-epochs=500");
     let rows = check_synthetic(&axes, &[3, 9]);
     assert!(rows.iter().all(|row| row.epochs < 500));
-}
-
-#[test]
-fn training_can_stop_within_an_epoch() {
-    let axes = format!("{SMALL_NETWORKS} data=synthetic tolerance=0.003 max-epochs=50 stop=batch");
-    let rows = check_synthetic(&axes, &[3, 9]);
-    assert!(rows.iter().all(|row| row.updates < 32 * row.epochs));
 }
 
 #[test]

@@ -1,5 +1,6 @@
 //! Replacing a test runs only what is new, and erases no result.
 
+mod exporting;
 mod marks;
 mod updating;
 

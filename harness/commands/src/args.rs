@@ -241,7 +241,8 @@ pub(crate) enum Command {
         cargo reproduce update sgd-max-margin --plan\n  \
         cargo reproduce update sgd-max-margin --rerun rates\n\n\
         Changes to paper.toml are found, and so are changes to Rust code that alter a smoke cell.\n\
-        After other changes to the code, pass the affected experiments to --rerun.")]
+        After other changes to Rust code, pass the affected experiments to --rerun.\n\
+        A worker whose code has changed runs as a whole, unless --rerun names experiments.")]
     Update(UpdateArguments),
     /// Test every claim again with other random seeds
     #[command(

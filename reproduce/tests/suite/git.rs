@@ -150,14 +150,17 @@ fn a_shallow_clone_updates_like_a_whole_run_or_refuses() {
 
 #[test]
 #[ignore = "needs Python"]
-fn an_update_says_that_it_keeps_the_results_of_other_code() {
+fn an_update_runs_a_worker_again_after_an_edit_of_its_code() {
     let repository = Repository::new();
     edit(&repository.path("first/code/p/experiment.py"), |text| {
         text.replace("/= 2", "/= 3")
     });
+    let claims = || fs::read(repository.path(&format!("first/{REPORT}/claims.csv"))).ok();
+    let before = claims();
     let output = repository.reproduce("first/code/p", "update p").output();
     let errors = String::from_utf8(output.expect("it starts").stderr).expect("UTF-8");
-    assert!(errors.contains("--rerun halves"), "{errors}");
+    assert!(claims() != before && !errors.contains("stale"), "{errors}");
+    repository.succeed("first/code/p", "verify --size full");
 }
 
 #[test]

@@ -36,6 +36,7 @@ pub struct UpdateRequest {
     /// The paper's slug.
     pub paper: String,
     /// Experiments whose results a change to the code has altered, although their smoke cells do not show it.
+    /// If this is empty, a worker whose code has changed runs as a whole.
     pub rerun: Vec<String>,
     /// The number of parallel jobs; one per core by default.
     pub jobs: Option<u32>,
@@ -73,7 +74,7 @@ pub struct Updated {
 /// The command that asks for a renewal.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Mode {
-    /// `check --fix` renews only stale reports and other seeds. It runs a worker whose code has changed as a whole.
+    /// `check --fix` renews only stale reports and other seeds.
     Fix,
     Update,
     /// `update --plan` writes nothing.

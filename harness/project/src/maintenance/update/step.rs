@@ -180,14 +180,15 @@ fn full_size_rerun(project: &Project, job: &Job) -> Result<Rerun> {
 
     // An update starts from `HEAD`, so it must repeat the reruns of an uncommitted one. They are cached.
     let since_commit = changes_since_commit(project, paper)?;
+    // No smoke run tells which experiments a worker's new code or data affect. Only the user can, with `--rerun`.
+    let follows_all = is_fix || paper.manifest.worker.is_some() && job.rerun.is_empty();
     let mut names = job.rerun.clone();
     for change in changes.iter().chain(&since_commit) {
         match change {
             Change::Results(name) => {
                 names.insert(name.clone());
             }
-            // `update` leaves it to the user to name the experiments that a worker's new code affects.
-            _ if is_fix && affects_all(change, job) => return Ok(Rerun::Whole),
+            _ if follows_all && affects_all(change, job) => return Ok(Rerun::Whole),
             _ => {}
         }
     }

@@ -200,7 +200,7 @@ fn describe(paper: &PaperRun, claim: &Claim, finding: &Finding, has_reasons: boo
     let is_over_rounds = test.is_some_and(|it| paper.manifest.is_over_rounds(it, paper.size));
     if paper.manifest.worker.is_none() && bound.is_none() {
         sentences.extend(missing_number(part, is_over_rounds));
-    } else if let Some(needed) = part.needed {
+    } else if let Some(needed) = part.needed.and(on_user_data.needed(claim)) {
         let unit = if is_over_rounds { "rounds" } else { "seeds" };
         sentences.push(format!("About {needed} {unit} would decide it."));
     } else if part.estimate.is_infinite() && !paper.manifest.has_external_runs() && bound.is_none()

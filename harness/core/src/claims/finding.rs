@@ -279,6 +279,14 @@ impl Finding {
         deciding(&self.parts.iter(), claim)
     }
 
+    /// Returns the estimated replicates that would decide all its undecided parts; `None` if one of them has no estimate.
+    pub fn needed(&self, claim: &Claim) -> Option<u64> {
+        let parts = counted(self.parts.iter(), claim);
+        let undecided = parts.filter(|part| part.state == PartState::Undecided);
+        let needs: Option<Vec<u64>> = undecided.map(|part| part.needed).collect();
+        needs?.into_iter().max()
+    }
+
     /// Returns the deciding part under a control, among the parts that the control changed.
     pub fn deciding_under<'a>(&self, claim: &Claim, under: &'a Self) -> Option<&'a Part> {
         let changed = under.parts.iter().filter(|part| self.is_changed(part));

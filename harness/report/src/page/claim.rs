@@ -430,7 +430,7 @@ pub fn seen(manifest: &Manifest, claim: &Claim, finding: &Finding) -> String {
         }
     }
 
-    if let (PartState::Undecided, Some(needed)) = (part.state, part.needed) {
+    if let (PartState::Undecided, Some(needed)) = (part.state, finding.needed(claim)) {
         sentences.push(format!("About {needed} runs would decide it."));
     }
     sentences.join(" ")

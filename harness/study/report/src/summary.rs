@@ -308,7 +308,7 @@ impl StudySummary {
             Some(context! {
                 id => &claim.id,
                 text => escape_literal(&text),
-                needed => part.needed,
+                needed => part.needed.and(finding.needed(claim)),
                 met,
                 parts => finding.parts.len(),
             })

@@ -2,7 +2,10 @@
 
 use std::collections::BTreeSet;
 
-use harness_core::claims::{Conclusion, Holds, Reservations, Verdict};
+use harness_core::Size;
+use harness_core::claims::{
+    Conclusion, FailureKind, Holds, RecordedFailure, Reservations, Verdict,
+};
 
 use crate::held_out::Entry;
 use crate::results::Results;
@@ -20,13 +23,14 @@ impl Results<'_> {
         }
 
         let failed = set_aside_failures(self, &conclusion).into_iter().cloned();
-        let (replaced, removed) = failed.partition(|id| conclusion.superseded.contains(id));
+        let (replaced, removed) = failed.partition(|id| has_successor(self, id));
         let problems = self.held_out().into_iter().flat_map(|all| all.entries);
         let failed = problems.filter(Entry::has_failed);
         Reservations {
             replaced,
             removed,
             changed: changed_failures(self, &conclusion),
+            unconfirmed: set_aside_confirmations(self),
             failed_problems: failed.map(|entry| entry.name).collect(),
         }
     }
@@ -65,8 +69,8 @@ impl Results<'_> {
     pub(crate) fn reasons(&self) -> Option<String> {
         let reservations = self.reservations();
         let problems = self.count_failed_problems(reservations.failed_problems.len());
-        let tests = changed_tests(&reservations).map(|change| format!("we {change}"));
-        let reasons: Vec<String> = tests.into_iter().chain(problems).collect();
+        let tests = changes(&reservations).map(|change| format!("we {change}"));
+        let reasons: Vec<String> = tests.chain(problems).collect();
         (!reasons.is_empty()).then(|| reasons.join(", and "))
     }
 
@@ -103,7 +107,8 @@ impl Results<'_> {
 
     /// Returns sentences on the failed tests behind a Yes, and on all held-out problems; may be empty.
     pub fn track_record(&self) -> String {
-        let tests = changed_tests(&self.reservations()).map(|change| format!("We {change}."));
+        let reservations = self.reservations();
+        let tests = changes(&reservations).map(|change| format!("We {change}."));
         let problems = self.held_out().filter(|all| !all.entries.is_empty());
         let problems = problems.map(|all| {
             let subject = if all.has_stand_ins {
@@ -113,9 +118,21 @@ impl Results<'_> {
             };
             format!("{subject} problems: {}.", all.counts())
         });
-        let sentences: Vec<String> = tests.into_iter().chain(problems).collect();
+        let sentences: Vec<String> = tests.chain(problems).collect();
         sentences.join(" ")
     }
+}
+
+/// Says what became of the failed tests, and of the inconclusive confirmations.
+fn changes(reservations: &Reservations) -> impl Iterator<Item = String> {
+    let confirmations = match reservations.unconfirmed.len() {
+        0 => None,
+        1 => Some("set aside an inconclusive second run of a test".to_owned()),
+        count => Some(format!(
+            "set aside inconclusive second runs of {count} tests"
+        )),
+    };
+    changed_tests(reservations).into_iter().chain(confirmations)
 }
 
 /// Says what became of the failed tests, as in `replaced 2 failed tests`.
@@ -138,8 +155,44 @@ fn changed_tests(reservations: &Reservations) -> Option<String> {
     })
 }
 
-/// Returns the claims that were changed after a failure that their revisions declare or a confirmation records, unless
-/// they count as [`set_aside_failures`].
+/// Returns whether another claim replaces the one with this id.
+pub(crate) fn has_successor(results: &Results<'_>, id: &str) -> bool {
+    let claim = results.manifest.claim(id);
+    claim.is_some_and(|claim| claim.superseded_by.is_some())
+}
+
+/// Returns the recorded failures that the answer would otherwise ignore.
+fn lost_failures<'a>(results: &'a Results<'_>) -> impl Iterator<Item = &'a RecordedFailure> {
+    let confirmation = results.evidence.confirmation.as_ref();
+    results.evidence.failures.iter().filter(move |failure| {
+        // An edit can also keep an unchanged test from running.
+        let finding = results.finding(&failure.claim);
+        let is_skipped = results.size == Size::Paper
+            && failure.kind != FailureKind::Declared
+            && finding.is_none_or(|it| it.verdict == Verdict::Untested);
+        is_skipped || !failure.still_counts(results.manifest, confirmation)
+    })
+}
+
+/// Returns the ids of the claims with a lost failure: those that still give a result, and the others.
+fn lost_claims<'a>(results: &'a Results<'_>) -> (Vec<&'a String>, Vec<&'a String>) {
+    let failed =
+        lost_failures(results).filter(|it| !matches!(it.kind, FailureKind::Unconfirmed(_)));
+    failed.map(|it| &it.claim).partition(|id| {
+        let claim = results.manifest.claim(id);
+        claim.is_some_and(|it| results.manifest.counts(it) && it.untested.is_none())
+    })
+}
+
+/// Returns the claims that were changed or removed after an inconclusive confirmation.
+pub(crate) fn set_aside_confirmations(results: &Results<'_>) -> Vec<String> {
+    let lost = lost_failures(results).filter(|it| matches!(it.kind, FailureKind::Unconfirmed(_)));
+    let ids: BTreeSet<String> = lost.map(|it| it.claim.clone()).collect();
+    ids.into_iter().collect()
+}
+
+/// Returns the claims that were changed after a declared or recorded failure, unless they count as
+/// [`set_aside_failures`].
 pub(crate) fn changed_failures(results: &Results<'_>, conclusion: &Conclusion) -> Vec<String> {
     let set_aside = set_aside_failures(results, conclusion);
     let claims = results.manifest.claims.iter();
@@ -148,10 +201,13 @@ pub(crate) fn changed_failures(results: &Results<'_>, conclusion: &Conclusion) -
     let earlier = results.evidence.earlier_failures();
     let changed = earlier.filter(|it| it.is_changed && !results.manifest.is_misread(&it.claim));
     ids.extend(changed.map(|it| &it.claim));
+    ids.retain(|id| !results.manifest.only_matches_figure(id));
+    ids.extend(lost_claims(results).0);
     ids.difference(&set_aside).map(|id| (*id).clone()).collect()
 }
 
-/// Returns the claims that failed, and were then superseded, withdrawn, reclassified or deleted, but not misread.
+/// Returns the claims that failed, and were then superseded, withdrawn, reclassified or deleted. A misread one counts
+/// only if its successor's result was already known.
 pub(crate) fn set_aside_failures<'a>(
     results: &'a Results<'_>,
     conclusion: &'a Conclusion,
@@ -168,7 +224,7 @@ pub(crate) fn set_aside_failures<'a>(
     };
     let failed = set_aside.into_iter().flatten().filter(has_failed);
 
-    // So has one that failed in the confirmation, and has since been renamed or left its statement.
+    // So has one that failed in the confirmation, and has since left its statement.
     let deciding = results.manifest.deciding_claims();
     let second_run = results
         .evidence
@@ -180,11 +236,17 @@ pub(crate) fn set_aside_failures<'a>(
     });
     let failed = failed.chain(lost.map(|(id, _)| id));
 
-    let retired = results.evidence.retired.iter();
-    let deleted = retired.filter(|(id, it)| it.has_failed && results.manifest.claim(id).is_none());
-    let failed = failed.chain(deleted.map(|(id, _)| id));
-    let failed = failed.chain(&conclusion.reclassified);
+    // Up to version 0.16, only the table of retired claims kept a failure.
+    let recorded = &results.evidence.failures;
+    let retired = results.evidence.retired.iter().filter(|(id, claim)| {
+        let still_fails = deciding.contains(id.as_str()) && has_failed(id);
+        claim.has_failed && !still_fails && recorded.iter().all(|it| it.claim != **id)
+    });
+    let failed = failed.chain(retired.map(|(id, _)| id));
+    let manifest = results.manifest;
     failed
-        .filter(|id| !results.manifest.is_misread(id))
+        .chain(&conclusion.reclassified)
+        .filter(|id| !manifest.is_misread(id) && !manifest.only_matches_figure(id))
+        .chain(lost_claims(results).1)
         .collect()
 }

@@ -205,18 +205,13 @@ fn a_criterion_that_was_fitted_to_the_first_seed_becomes_inconclusive() {
         ("confirmation-seed = 1001", ""),
         (&range, "[0, 1]"),
         ("\"noise\", within", "\"noise\", name = \"new\", within"),
+        ("C2", "C3"),
     ] {
         folder.write("paper.toml", &fitted.replace(from, to));
         folder.succeed(&["run", "--size", "full"]);
         let conclusion = report(&folder, "paper", "conclusion.json");
         assert!(conclusion.contains("\"Undecided\""), "{to}: {conclusion}");
     }
-    folder.write("paper.toml", &fitted.replace("C2", "C3"));
-    folder.succeed(&["run", "--size", "full"]);
-    assert_eq!(
-        json(&report(&folder, "paper", "conclusion.json"))["reservations"],
-        serde_json::json!([{ "kind": "removed-test", "name": "C2" }])
-    );
 
     // Only a new confirmation replaces the failure.
     folder.write("paper.toml", &MANIFEST.replace("1001", "1002"));
@@ -224,6 +219,26 @@ fn a_criterion_that_was_fitted_to_the_first_seed_becomes_inconclusive() {
     folder.succeed(&["stability", "--confirm"]);
     assert!(report(&folder, "paper", "README.md").contains("Does it hold? Yes"));
     assert!(report(&folder, "paper", "evidence.md").contains("C2 failed in an earlier run"));
+}
+
+#[test]
+#[ignore = "needs Python"]
+fn corrected_code_is_confirmed_on_the_same_seed_and_gives_no_reservation() {
+    let folder = uniform();
+    folder.write("experiment.py", &EXPERIMENT.replace("=random", "=-random"));
+    folder.run(&["run", "--size", "full"]);
+    folder.succeed(&["stability", "--confirm"]);
+    let conclusion = || json(&report(&folder, "paper", "conclusion.json"));
+    assert_eq!(conclusion()["answer"], "No");
+
+    folder.write("experiment.py", EXPERIMENT);
+    folder.succeed(&["update"]);
+    let evidence = report(&folder, "paper", "evidence.md");
+    for words in ["Its root seed is 1001.", "C1 failed in an earlier run"] {
+        assert!(evidence.contains(words), "{evidence}");
+    }
+    assert_eq!(conclusion()["answer"], "Yes, in these tests");
+    assert_eq!(conclusion()["reservations"], serde_json::json!([]));
 }
 
 #[test]

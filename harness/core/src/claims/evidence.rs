@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use super::failures::RecordedFailure;
 use super::finding::{Finding, Verdict};
 use crate::model::HeldOutRun;
 
@@ -20,6 +21,8 @@ pub struct Evidence {
     pub on_request: Vec<RecordedClaim>,
     /// The former main claims, which the manifest has deleted or given another kind, by id.
     pub retired: BTreeMap<String, RetiredClaim>,
+    /// The tests that have not passed at full size, apart from corrected and misread ones.
+    pub failures: Vec<RecordedFailure>,
 }
 
 impl Evidence {
@@ -52,10 +55,12 @@ pub struct Confirmation {
     pub verdicts: BTreeMap<String, Verdict>,
     /// The finding of each claim, in the order of the manifest; empty if its measurements give no verdict that counts.
     pub findings: Vec<Finding>,
-    /// The root seeds of the runs that count.
-    pub seeds: BTreeSet<u64>,
+    /// The root seed of each claim whose run belongs to its present form, by id.
+    pub seeds: BTreeMap<String, u64>,
     /// The failures that a later run has replaced, or that only misread tests caused, oldest first.
     pub earlier_failures: Vec<EarlierFailure>,
+    /// The ids of the claims with other results that no longer count, by the root seed of their run if that is known.
+    pub replaced: BTreeMap<Option<u64>, BTreeSet<String>>,
 }
 
 /// A claim's failure in a confirmation that no longer gives its verdict.
@@ -140,6 +145,8 @@ pub struct Reservations {
     pub removed: Vec<String>,
     /// The ids of the claims that failed, and were then changed in place.
     pub changed: Vec<String>,
+    /// The ids of the claims whose inconclusive confirmation no longer counts.
+    pub unconfirmed: Vec<String>,
     /// The names of the held-out problems that failed.
     pub failed_problems: Vec<String>,
 }
@@ -151,6 +158,7 @@ impl Reservations {
             ("replaced-test", &self.replaced),
             ("removed-test", &self.removed),
             ("changed-test", &self.changed),
+            ("inconclusive-confirmation", &self.unconfirmed),
             ("failed-problem", &self.failed_problems),
         ];
         let kinds = kinds.into_iter();

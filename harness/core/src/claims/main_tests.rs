@@ -60,8 +60,12 @@ impl MainTests {
         }
 
         for (id, retired) in &evidence.retired {
-            let is_revised = manifest.claim(id).is_some_and(Claim::is_revised);
-            counts.own.count(retired.is_revised || is_revised);
+            // A main claim that has taken its id is already counted.
+            let present = manifest.claim(id);
+            if present.is_none_or(|it| it.kind != Kind::Headline) {
+                let is_revised = present.is_some_and(Claim::is_revised);
+                counts.own.count(retired.is_revised || is_revised);
+            }
         }
         counts
     }

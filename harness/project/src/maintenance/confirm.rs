@@ -1,18 +1,20 @@
 //! Runs the claims that decide a paper's statements again, at full size and under a new root seed.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use anyhow::{Result, bail};
 use harness_core::Size;
+use harness_report::Context;
 use harness_scheduler::Work;
 
 use super::stability::execution::run_cells;
 use super::stability::{FragileClaim, StabilityRequest, missing_result};
 use crate::error::usage_error;
 use crate::publish::render::render_again;
-use crate::records::committed::{measured_manifest, measurements, verdict_data};
+use crate::records::committed::{committed_claims, measured_manifest, measurements, verdict_data};
 use crate::records::digest::{cells, only_claims};
-use crate::records::evidence::confirmation::{FOLDER, Table};
+use crate::records::evidence::confirmation::{Due, FOLDER, Table};
+use crate::records::evidence::failures;
 use crate::staleness::warnings::require_current;
 use crate::workspace::writable::unwritable;
 use crate::workspace::{LoadedPaper, Project};
@@ -116,7 +118,8 @@ pub(super) fn renew(project: &Project, paper: &LoadedPaper, jobs: Option<u32>) -
     confirm(project, paper, table, seed, jobs)
 }
 
-/// Runs the claims that a table lacks, under the first unused root seed from `first_seed` on, and writes the table.
+/// Runs the claims that a table lacks, and writes the table. New and changed ones get the first unused root seed from
+/// `first_seed` on.
 fn confirm(
     project: &Project,
     paper: &LoadedPaper,
@@ -140,8 +143,29 @@ fn confirm(
         bail!("cannot write into {FOLDER}: {reason}");
     }
 
-    let manifest = only_claims(&paper.manifest, |id| due.contains_key(id));
-    let root_seed = table.unused_seed(first_seed);
+    let unused = table.unused_seed(first_seed);
+    let mut by_seed: BTreeMap<u64, BTreeMap<String, Due>> = BTreeMap::new();
+    for (id, claim) in due {
+        let claims = by_seed.entry(claim.seed.unwrap_or(unused)).or_default();
+        claims.insert(id, claim);
+    }
+    for (root_seed, claims) in &by_seed {
+        add_run(project, paper, &mut table, *root_seed, claims, jobs)?;
+    }
+    Ok(())
+}
+
+/// Runs some claims under one root seed, and records their results.
+fn add_run(
+    project: &Project,
+    paper: &LoadedPaper,
+    table: &mut Table,
+    root_seed: u64,
+    claims: &BTreeMap<String, Due>,
+    jobs: Option<u32>,
+) -> Result<()> {
+    let slug = paper.slug();
+    let manifest = only_claims(&paper.manifest, |id| claims.contains_key(id));
     let work = Work {
         paper: &paper.paper,
         manifest: &manifest,
@@ -155,10 +179,13 @@ fn confirm(
 
     let measured = project.measure_claims(&paper.paper, &manifest, SIZE, &runs);
     let findings = project.findings(&manifest, SIZE, &measured);
-    table.push(root_seed, &due, measured, &findings);
+    table.push(root_seed, claims, measured, &findings);
     table.write(project, slug)?;
     project.renew_evidence(slug);
-    Ok(())
+
+    let paper = project.load_one(slug)?;
+    let context = Context::from(&paper.evidence);
+    failures::record(project, &committed_claims(project, &paper, SIZE, &context)?)
 }
 
 /// Returns the deciding claims whose verdicts in the confirmation differ from the full-size report's.

@@ -4,19 +4,19 @@ use std::path::{Path, PathBuf};
 
 use anyhow::Result;
 use harness_core::Size;
-use harness_report::{Files, Report, Results};
+use harness_report::{Files, Results};
 use harness_scheduler::par_map;
 
 use crate::error::usage_error;
 use crate::publish::digests::{self, alterations, stored_files, with_digests};
-use crate::publish::full_size::with_full_size;
+use crate::publish::full_size::quote_full_size;
 use crate::publish::overview::overview;
 use crate::publish::performance::performance_page;
 use crate::publish::{on_request, stability};
 use crate::records::committed::{
     committed_folder, committed_origin, committed_results, other_seeds, write_or_check,
 };
-use crate::records::evidence::retired;
+use crate::records::evidence::{failures, retired};
 use crate::records::untracked::{has_untracked_pages, is_page};
 use crate::workspace::layout::COMMITTED;
 use crate::workspace::{LoadedPaper, Project};
@@ -101,10 +101,11 @@ pub(crate) fn render_report(
     check: bool,
 ) -> Result<Vec<PathBuf>> {
     let folder = &committed_folder(project, size, paper.slug());
-    let (report, mut files) = rendered_report(project, paper, size)?;
+    let (results, mut files) = rendered_report(project, paper, size)?;
     if !check {
         retired::record(project, paper.slug(), &paper.evidence)?;
-        let synced = digests::write(&report, &files, folder)?;
+        failures::record_judged_again(project, paper, &results)?;
+        let synced = digests::write(&results.report, &files, folder)?;
         let names = synced.written.into_iter().chain(synced.removed);
         return Ok(names.map(|name| folder.join(name)).collect());
     }
@@ -118,13 +119,17 @@ pub(crate) fn render_report(
     write_or_check(files, check)
 }
 
-/// Returns the data of a committed report, and all files that this version writes for it.
-fn rendered_report(project: &Project, paper: &LoadedPaper, size: Size) -> Result<(Report, Files)> {
+/// Returns the results of a committed report, and all files that this version writes for it.
+fn rendered_report<'a>(
+    project: &Project,
+    paper: &'a LoadedPaper,
+    size: Size,
+) -> Result<(Results<'a>, Files)> {
     let folder = committed_folder(project, size, paper.slug());
-    let paper = with_full_size(project, paper, size);
-    let mut results = committed_results(project, &paper, size)?;
+    let mut results = committed_results(project, paper, size)?;
+    quote_full_size(project, &paper.manifest, &mut results.evidence, size);
     let files = committed_files(project, &mut results, &folder)?;
-    Ok((results.report, files))
+    Ok((results, files))
 }
 
 /// Returns all files of the report of a paper's own cells, with the links that it has in `folder`.
@@ -159,10 +164,11 @@ pub(crate) fn redraw(project: &Project, slug: &str) -> Result<()> {
         return Ok(());
     }
 
-    let (report, mut files) = rendered_report(project, &project.load_one(slug)?, Size::Quick)?;
+    let paper = project.load_one(slug)?;
+    let (results, mut files) = rendered_report(project, &paper, Size::Quick)?;
     // The tracked files stay as they are, so that the checks still find their faults.
     files.retain(|name, _| is_page(name));
     files.extend(stored_files(folder, |name| !is_page(name))?);
-    report.write_with(folder, &files)?;
+    results.report.write_with(folder, &files)?;
     Ok(())
 }

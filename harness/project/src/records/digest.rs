@@ -49,12 +49,8 @@ pub(crate) fn claim_digest(
 }
 
 /// Returns a digest of a claim's committed measurements alone.
-pub(crate) fn numbers_digest(
-    stripped: &Manifest,
-    claim: &Claim,
-    committed: &[Measurement],
-) -> String {
-    let rows = committed.iter().filter(|row| row.claim == claim.id);
+pub(crate) fn numbers_digest(stripped: &Manifest, id: &str, committed: &[Measurement]) -> String {
+    let rows = committed.iter().filter(|row| row.claim == id);
     digest_of(stripped, Size::Paper, &[], rows)
 }
 

@@ -55,6 +55,13 @@ pub(crate) fn read(folder: &Path) -> Option<String> {
     read_in(folder, folder)
 }
 
+/// Returns whether the copy in a folder has this text. Unlike [`read`], this does not read the report's data.
+pub(crate) fn has_text(folder: &Path, manifest: &str) -> bool {
+    let text = fs::read_to_string(folder.join(FILE)).unwrap_or_default();
+    text.split_once('\n')
+        .is_some_and(|(_, copy)| copy == manifest)
+}
+
 /// Returns the copy in `directory`, if it belongs to the report in `folder`.
 pub(crate) fn read_in(directory: &Path, folder: &Path) -> Option<String> {
     let text = with_line_feeds(fs::read_to_string(directory.join(FILE)).ok()?);

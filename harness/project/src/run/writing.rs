@@ -17,7 +17,7 @@ use super::outcome::Reference;
 use crate::publish::digests::{self, with_digests};
 use crate::publish::full_size::with_full_size;
 use crate::records::committed::{committed_origin, context_of, methodology_link};
-use crate::records::evidence::retired;
+use crate::records::evidence::{failures, retired};
 use crate::records::native;
 use crate::records::privacy::redaction::redact;
 use crate::request::RunKind;
@@ -138,6 +138,7 @@ impl ReportWriter<'_> {
             let files = with_digests(&results.report, rendered)?;
             if role == Role::Own {
                 retired::record(project, paper.slug, &results.evidence)?;
+                failures::record(project, &results)?;
             }
             digests::write(&results.report, &files, folder)?;
             (Vec::new(), None)

@@ -47,17 +47,19 @@ fn a_misread_claim_gives_way_to_its_successor_without_a_reservation() {
 }
 
 #[test]
-fn a_misread_test_leaves_the_verdict_of_its_claim_and_runs_nothing() {
-    let manifest = with_third(&edit(MANIFEST, "at-least = -50", "at-least = 50"));
-    let repository = Repository::new(&manifest);
+fn a_misread_test_leaves_the_verdict_of_its_claim_and_runs_only_its_successor() {
+    let manifest = edit(MANIFEST, "at-least = -50", "at-least = 50");
+    let with_mark = |test| mark_test(&with_third(&manifest), test);
 
     // The mark of a test that passed excuses no other.
-    assert_eq!(repository.update(&mark_test(&manifest, "upper")), []);
+    let repository = Repository::new(&manifest);
+    assert_eq!(repository.update(&with_mark("upper")), only("third", 12));
     let conclusion = repository.conclusion();
     assert_eq!(conclusion["answer"], "No");
     assert_eq!(conclusion["misread"], marked(Some("upper"), "reproduced"));
 
-    assert_eq!(repository.update(&mark_test(&manifest, "lower")), []);
+    let repository = Repository::new(&manifest);
+    assert_eq!(repository.update(&with_mark("lower")), only("third", 12));
     let conclusion = repository.conclusion();
     assert_eq!(conclusion["answer"], "Yes, in these tests");
     assert_eq!(conclusion["reservations"], json!([]));

@@ -1,6 +1,8 @@
 //! Replacing a test runs only what is new, and erases no result.
 
+mod confirming;
 mod exporting;
+mod failures;
 mod marks;
 mod updating;
 
@@ -105,7 +107,9 @@ impl Repository {
         }
         let request = StabilityRequest::new(SEEDS, Size::Quick);
         project.stability(&request).expect("it runs");
-        project.confirm(&request).expect("it confirms");
+        if manifest.contains("confirmation-seed") {
+            project.confirm(&request).expect("it confirms");
+        }
         for command in ["init -q", "add papers reports", "commit -qm reports"] {
             git(&repository.folder, command);
         }

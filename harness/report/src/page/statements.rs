@@ -1,5 +1,7 @@
 //! A paper's statements and published numbers in words, for its pages, the terminal and `conclusion.json`.
 
+use std::collections::BTreeSet;
+
 use harness_core::Size;
 use harness_core::claims::{EarlierFailure, FullSizeStatement, JudgedStatement, Verdict};
 use harness_core::manifest::{Published, Statement};
@@ -200,13 +202,23 @@ impl Results<'_> {
     pub(super) fn confirmation_details(&self) -> Option<String> {
         let conclusion = self.conclusion();
         let earlier = self.evidence.earlier_failures().map(earlier_failure);
+        let replaced = self
+            .evidence
+            .confirmation
+            .iter()
+            .flat_map(|it| &it.replaced);
+        let earlier = earlier.chain(replaced.map(|(seed, ids)| {
+            let (seed, ids) = (root_seed(*seed), text::list(ids));
+            format!("An earlier run on new seeds{seed} no longer counts for {ids}.")
+        }));
         let Some(summary) = conclusion.confirmation() else {
             return earlier.reduce(|text, next| format!("{text} {next}"));
         };
 
         let mut sentences = vec![summary];
-        let seeds = self.evidence.confirmation.iter().flat_map(|it| &it.seeds);
-        match &seeds.map(u64::to_string).collect::<Vec<_>>()[..] {
+        let confirmation = self.evidence.confirmation.iter();
+        let seeds: BTreeSet<&u64> = confirmation.flat_map(|it| it.seeds.values()).collect();
+        match &seeds.into_iter().map(u64::to_string).collect::<Vec<_>>()[..] {
             [] => {}
             [seed] => sentences.push(format!("Its root seed is {seed}.")),
             seeds => sentences.push(format!("Its root seeds are {}.", text::list(seeds))),
@@ -221,7 +233,6 @@ impl Results<'_> {
 
 /// Describes a failure in a confirmation that no longer gives the claim's verdict.
 pub(super) fn earlier_failure(failure: &EarlierFailure) -> String {
-    let seed = failure.seed.map(|seed| format!(" (root seed {seed})"));
     let change = if failure.is_changed {
         ", and was then changed"
     } else {
@@ -230,8 +241,13 @@ pub(super) fn earlier_failure(failure: &EarlierFailure) -> String {
     format!(
         "{} failed in an earlier run on new seeds{}{change}.",
         failure.claim,
-        seed.unwrap_or_default()
+        root_seed(failure.seed)
     )
+}
+
+/// Names the root seed of a run in parentheses, if it is known.
+fn root_seed(seed: Option<u64>) -> String {
+    seed.map_or_else(String::new, |seed| format!(" (root seed {seed})"))
 }
 
 /// Returns the words that follow a statement's result; see [`StatementRow::qualifier`].

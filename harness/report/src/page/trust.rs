@@ -6,7 +6,9 @@ use harness_core::manifest::Statement;
 use super::paper::sources;
 use super::text::{self, list};
 use crate::held_out::{Entry, Summary};
-use crate::reservations::{changed_failures, set_aside_failures};
+use crate::reservations::{
+    changed_failures, has_successor, set_aside_confirmations, set_aside_failures,
+};
 use crate::results::Results;
 use crate::templates::{escape_literal, escape_markdown};
 
@@ -26,6 +28,7 @@ pub(super) fn trust(results: &Results<'_>, limits: &[String]) -> Vec<String> {
         misreadings(&conclusion),
         loosenings(results, &conclusion),
         demotions(results, &conclusion),
+        repetitions(results),
     ];
     let changes = paragraph(changes.into_iter().flatten());
     let second_run = second_run(&conclusion, changes.is_some());
@@ -112,9 +115,7 @@ fn demotions(results: &Results<'_>, conclusion: &Conclusion) -> Option<String> {
         failed
             .retain(|id| !row.statement.claims.contains(id) || conclusion.superseded.contains(id));
     }
-    let replaced = failed
-        .iter()
-        .filter(|id| conclusion.superseded.contains(id));
+    let replaced = failed.iter().filter(|id| has_successor(results, id));
     let verb = match replaced.count() {
         0 => "removed",
         count if count == failed.len() => "replaced",
@@ -125,6 +126,11 @@ fn demotions(results: &Results<'_>, conclusion: &Conclusion) -> Option<String> {
         1 => Some(format!("We {verb} one test that had failed.")),
         count => Some(format!("We {verb} {count} tests that had failed.")),
     }
+}
+
+fn repetitions(results: &Results<'_>) -> Option<String> {
+    let ids = list(set_aside_confirmations(results));
+    (!ids.is_empty()).then(|| format!("We set aside an inconclusive run of {ids} on new seeds."))
 }
 
 fn second_run(conclusion: &Conclusion, has_changes: bool) -> Option<String> {

@@ -53,7 +53,7 @@ pub(in crate::manifest) static MISREAD: Form = Form {
     keys: &[
         required("source", Line, "The passage that shows the mistake.", "\"Theorem 2\""),
         required("because", Text, "What that passage says instead.", "\"The rate is only an upper bound.\""),
-        required("successor", Line, "The claim that tests the correct reading. Commit it before it runs.", "\"C9\""),
+        required("successor", Line, "The claim that tests the correct reading. Commit it with the mark, before it runs.", "\"C9\""),
     ],
 };
 

@@ -17,7 +17,7 @@ use crate::execution::{execute, missing_data, threads};
 use crate::publish::digests;
 use crate::publish::render::{committed_files, render_report};
 use crate::records::committed::context_of;
-use crate::records::evidence;
+use crate::records::evidence::{self, failures};
 use crate::records::manifest_copy;
 use crate::records::native::Samples;
 use crate::run::RunPlan;
@@ -265,6 +265,7 @@ impl ReportUpdate {
         let context = context_of(project, manifest, &evidence, size, &report.measurements)?;
         let mut results = project.judge(manifest, size, report, &context);
         let files = committed_files(project, &mut results, &folder)?;
+        failures::record(project, &results)?;
         let report = &results.report;
         digests::write(report, &files, &folder)?;
         project.renew_evidence(slug);
@@ -340,7 +341,7 @@ impl ReportUpdate {
         }
     }
 
-    /// Warns if results of a worker's earlier code are kept. Unlike those of Rust code, no smoke run checks them.
+    /// Warns if `--rerun` keeps results of a worker's earlier code. Unlike those of Rust code, no smoke run checks them.
     fn warn_of_other_code(&self, project: &Project) {
         let mut kept: BTreeSet<String> = self.committed.record.cells.keys().cloned().collect();
         kept.retain(|name| {

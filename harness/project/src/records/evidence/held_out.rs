@@ -4,7 +4,6 @@
 //! `maintenance/held_out` runs the problems.
 
 use std::collections::BTreeSet;
-use std::fs;
 use std::path::{Path, PathBuf};
 
 use harness_core::claims::{Measured, Measurement};
@@ -13,11 +12,11 @@ use harness_core::manifest::{
     Choice, ExperimentSpec, HeldOutChange, HeldOutProblem, HeldOutRun, Manifest, Test,
 };
 use harness_core::model::Target;
-use harness_core::shell::quoted;
 use harness_core::{Axes, Paper, Size, Value};
 use harness_report::held_out::read_runs;
 use harness_scheduler::Datasets;
 
+use super::damaged;
 use super::held_out_files::{HeldOutFiles, file_digests};
 use crate::text::split;
 use crate::workspace::Project;
@@ -37,7 +36,7 @@ pub(super) fn read(
     manifest: &Manifest,
 ) -> Result<Vec<HeldOutRun>, String> {
     let path = table_path(&project.root, &manifest.paper.slug);
-    let mut runs = read_runs(&path).map_err(|error| damaged(project, &path, &error.to_string()))?;
+    let mut runs = read_runs(&path).map_err(|error| damaged(project, &path, &error))?;
     if runs.is_empty() {
         return Ok(runs);
     }
@@ -48,22 +47,6 @@ pub(super) fn read(
         run.changed = changes(&project.root, &datasets, &files, manifest, run);
     }
     Ok(runs)
-}
-
-/// Says how to repair a table that cannot be read.
-fn damaged(project: &Project, path: &Path, error: &str) -> String {
-    let text = fs::read_to_string(path).unwrap_or_default();
-    let file = quoted(&path.to_string_lossy());
-    match text.lines().position(|line| line.starts_with("<<<<<<< ")) {
-        Some(index) => format!(
-            "{}:{}: the table has a merge conflict; every result counts, so keep the rows of both sides:\n  \
-             sed -i -E '/^[<|=>]{{7}}/d' {file} && {} report",
-            path.display(),
-            index + 1,
-            project.call()
-        ),
-        None => format!("{error}; restore the table:\n  git checkout HEAD -- {file}"),
-    }
 }
 
 /// Notes for each run whether it belongs to these measurements of the full-size report.

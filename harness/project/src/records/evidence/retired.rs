@@ -9,12 +9,13 @@ use std::path::{Path, PathBuf};
 
 use anyhow::Result;
 use harness_core::Size;
-use harness_core::claims::{Evidence, Kind, RetiredClaim};
+use harness_core::claims::{Evidence, Kind, RecordedFailure, RetiredClaim};
 use harness_core::manifest::Manifest;
 use harness_formats::csv;
 use harness_report::{ReportError, write_atomically};
 use serde::Deserialize;
 
+use super::damaged;
 use crate::records::committed::committed_folder;
 use crate::workspace::Project;
 
@@ -34,6 +35,7 @@ struct WrittenConclusion {
 
 #[derive(Deserialize)]
 struct Reservation {
+    kind: String,
     name: String,
 }
 
@@ -51,7 +53,10 @@ impl WrittenConclusion {
             let claim = RetiredClaim {
                 is_revised: has("revised", id),
                 has_failed: has("not_reproduced", id)
-                    || self.reservations.iter().any(|it| it.name == *id)
+                    || self
+                        .reservations
+                        .iter()
+                        .any(|it| it.name == *id && it.kind.ends_with("-test"))
                     || revisions.any(|it| it.failed == Some(true)),
             };
             (id.clone(), claim)
@@ -64,26 +69,44 @@ fn table_path(project: &Project, slug: &str) -> PathBuf {
     folder.join(format!("{slug}.csv"))
 }
 
-/// Returns the claims that the table or the full-size report has as main claims, and the manifest has not.
-pub(super) fn read(project: &Project, manifest: &Manifest) -> Result<Retired, ReportError> {
+/// Returns the claims that the table or the full-size report has as main claims, and the manifest has not. One that had
+/// failed stays even if a main claim takes its id.
+pub(super) fn read(
+    project: &Project,
+    manifest: &Manifest,
+    failures: &[RecordedFailure],
+) -> Result<Retired, String> {
     if manifest.statements.is_empty() {
         return Ok(Retired::new());
     }
     let slug = &manifest.paper.slug;
-    let mut retired = read_table(&table_path(project, slug))?;
+    let path = table_path(project, slug);
+    let mut retired = read_table(&path).map_err(|error| damaged(project, &path, &error))?;
+    let is_main = |id: &str| {
+        manifest
+            .claim(id)
+            .is_some_and(|it| it.kind == Kind::Headline)
+    };
+    retired.retain(|id, claim| claim.has_failed || !is_main(id));
 
     // The report may be missing, and `check` names a damaged one.
     let path = committed_folder(project, Size::Paper, slug).join("conclusion.json");
     let bytes = fs::read(path).unwrap_or_default();
     let written: WrittenConclusion = serde_json::from_slice(&bytes).unwrap_or_default();
-    retired.extend(written.main_claims());
-
-    retired.retain(|id, _| {
-        manifest
-            .claim(id)
-            .is_none_or(|it| it.kind != Kind::Headline)
-    });
+    for (id, mut claim) in written.main_claims().filter(|(id, _)| !is_main(id)) {
+        // A test that only has another id or kind keeps its failure, which a correction of the code can still end.
+        let mut own = failures.iter().filter(|it| it.recorded_claim == id);
+        claim.has_failed &= !own.any(|it| it.still_counts(manifest, None));
+        add(&mut retired, id, claim);
+    }
     Ok(retired)
+}
+
+/// Adds a claim, without losing what is known of an earlier one with its id.
+fn add(retired: &mut Retired, id: String, claim: RetiredClaim) {
+    let known = retired.entry(id).or_default();
+    known.is_revised |= claim.is_revised;
+    known.has_failed |= claim.has_failed;
 }
 
 fn read_table(path: &Path) -> Result<Retired, ReportError> {
@@ -96,7 +119,7 @@ fn read_table(path: &Path) -> Result<Retired, ReportError> {
             is_revised: row.value("revised")?,
             has_failed: row.value("failed")?,
         };
-        retired.insert(row.text("claim")?.to_owned(), claim);
+        add(&mut retired, row.text("claim")?.to_owned(), claim);
     }
     Ok(retired)
 }

@@ -4,7 +4,7 @@ use harness_core::Size;
 use harness_core::claims::Measurement;
 use harness_core::manifest::Manifest;
 
-use super::criteria;
+use super::stamp::criteria;
 use crate::records::digest::{digest, without_controls};
 
 /// Returns whether a table with this digest confirms the full-size measurements `first` under a manifest.

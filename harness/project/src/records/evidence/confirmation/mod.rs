@@ -5,113 +5,42 @@
 //! therefore has a [`Stamp`], and one with another stamp confirms nothing. A digest of the whole manifest would demand
 //! a new run after every rewording.
 //!
+//! Only a claim whose definition has changed gets a new seed. A renamed one keeps its result, and one whose code has
+//! changed runs on the same seed again, so that neither edit can try its luck a second time.
+//!
 //! The table only grows: each of its seeds is one run, of the claims that were new or changed at the time. It stores
 //! measurements and tuning results, which are judged again whenever the paper is loaded, and each [`failure`].
 //! `maintenance/confirm.rs` writes it, and `docs/methodology.md` explains how it enters the answer.
 
+mod history;
 pub(crate) mod legacy;
+mod stamp;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
 use anyhow::Result;
 use harness_core::claims::{
-    Claim, Confirmation, EarlierFailure, Finding, Measured, Measurement, RowKind, Verdict,
+    Confirmation, EarlierFailure, Finding, Measured, Measurement, RowKind, Verdict,
 };
 use harness_core::diagnostics::listed;
-use harness_core::encoding::Encode as _;
 use harness_core::manifest::Manifest;
 use harness_core::seeds::ROOT_SEED;
 use harness_core::{Axes, Size};
-use harness_report::{Report, Stability, write_atomically};
+use harness_report::{Report, ReportError, Stability, write_atomically};
 
+use self::history::{Entry, Link, histories};
+use self::stamp::{Names, Stamp, Stamper};
 use super::MAX_CLAIMS;
 use crate::records::committed::measurements;
-use crate::records::digest::{claim_digest, numbers_digest, without_controls};
 use crate::workspace::{LoadedPaper, Project};
 
 /// The folder of the confirmations' tables, relative to the project's root.
 pub(crate) const FOLDER: &str = "reports/stability/confirmation";
 
-/// The number of hexadecimal digits in each digest of a [`Stamp`].
-const DIGITS: usize = 16;
-
 /// Returns the path of a paper's table.
 pub(crate) fn table_path(root: &Path, slug: &str) -> PathBuf {
     root.join(FOLDER).join(format!("{slug}.csv"))
-}
-
-/// What one claim's result confirms.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Stamp {
-    /// A digest of its cells, statistics and criteria.
-    definition: String,
-    /// A digest of its numbers in the full-size report.
-    numbers: String,
-}
-
-impl Stamp {
-    /// Returns the stamp of each of these claims that reads cells. `first` are the full-size report's measurements.
-    fn of_claims(
-        manifest: &Manifest,
-        first: &[Measurement],
-        is_wanted: impl Fn(&str) -> bool,
-    ) -> BTreeMap<String, Self> {
-        let mut stripped = without_controls(manifest);
-        // It is part of a claim's digest, but has no effect on a confirmation.
-        stripped.paper.first_stability_seed = 0;
-
-        let claims = stripped.claims.iter().filter(|claim| is_wanted(&claim.id));
-        let stamps = claims.filter_map(|claim| {
-            let cells = claim_digest(&stripped, claim, Size::Paper, &[])?;
-            let tests = claim.tests.iter();
-            let statistics = tests.map(|test| (&test.name, &test.statistic).encoded());
-            let statistics: BTreeSet<String> = statistics.collect();
-            let definition = (cells, statistics, criteria(&stripped, claim)).encoded();
-            let stamp = Self {
-                definition: blake3::hash(definition.as_bytes()).to_hex()[..DIGITS].to_owned(),
-                numbers: numbers_digest(&stripped, claim, first)[..DIGITS].to_owned(),
-            };
-            Some((claim.id.clone(), stamp))
-        });
-        stamps.collect()
-    }
-
-    /// Returns its text in a table, which starts with the root seed of its run.
-    fn encode(&self, seed: u64) -> String {
-        format!("{seed}-{}-{}", self.definition, self.numbers)
-    }
-
-    fn decode(text: &str) -> Option<(u64, Self)> {
-        let (seed, digests) = text.split_once('-')?;
-        let (definition, numbers) = digests.split_once('-')?;
-        let stamp = Self {
-            definition: definition.to_owned(),
-            numbers: numbers.to_owned(),
-        };
-        Some((seed.parse().ok()?, stamp))
-    }
-}
-
-/// Describes a claim's criteria, in sorted lines. Wording, order and the mark `misread` are not part of them.
-fn criteria(manifest: &Manifest, claim: &Claim) -> Vec<String> {
-    let id = &claim.id;
-    let mut lines = Vec::new();
-    for test in &claim.tests {
-        let (name, criterion) = (&test.name, test.criterion);
-        lines.push(format!(
-            "{id} {name} {} {} {} {}",
-            criterion.low,
-            criterion.high,
-            criterion.open,
-            test.estimand.encoded()
-        ));
-        if let Some(tuning) = manifest.tuning(&test.experiment) {
-            lines.push(format!("{id} {name}{}", tuning.digest_text(Size::Paper)));
-        }
-    }
-    lines.sort();
-    lines
 }
 
 /// Returns the row without a test that records a claim's failure, so that no later edit of the claim can hide it.
@@ -127,13 +56,31 @@ fn failure(claim: &str) -> Measurement {
     }
 }
 
+/// A claim that needs a run.
+pub(crate) struct Due {
+    stamp: Stamp,
+    /// The root seed on which it has run with the same definition, but other code.
+    pub(crate) seed: Option<u64>,
+}
+
+/// Prepares the stamps of the claims that decide a statement, or have the id of an entry.
+fn stamper<'a>(
+    manifest: &Manifest,
+    first: &'a [Measurement],
+    entries: &[Entry<'_>],
+) -> Stamper<'a> {
+    let mut ids = manifest.deciding_claims();
+    ids.extend(entries.iter().map(|entry| entry.id));
+    Stamper::new(manifest, first, |id| ids.contains(id))
+}
+
 /// All runs of a paper's confirmation, oldest first.
 #[derive(Default)]
 pub(crate) struct Table(Stability);
 
 impl Table {
     /// Reads a paper's table; `None` if it has none.
-    pub(crate) fn read(project: &Project, slug: &str) -> Result<Option<Self>> {
+    pub(crate) fn read(project: &Project, slug: &str) -> Result<Option<Self>, ReportError> {
         Ok(Stability::read(&table_path(&project.root, slug))?.map(Self))
     }
 
@@ -159,26 +106,32 @@ impl Table {
         };
 
         let deciding = manifest.deciding_claims();
-        for (id, stamp) in Stamp::of_claims(manifest, first, |id| deciding.contains(id)) {
-            self.0.digests.insert((0, id), stamp.encode(seed));
+        let stamper = Stamper::new(manifest, first, |id| deciding.contains(id));
+        for claim in stamper.claims() {
+            let stamp = stamper.stamp(claim).encode(seed);
+            self.0.digests.insert((0, claim.id.clone()), stamp);
         }
         self.0.cells.clear();
         true
     }
 
-    /// Returns the stamps of the deciding claims that have not run in their present form.
-    pub(crate) fn due(
-        &self,
-        manifest: &Manifest,
-        first: &[Measurement],
-    ) -> BTreeMap<String, Stamp> {
-        let deciding = manifest.deciding_claims();
-        let mut stamps = Stamp::of_claims(manifest, first, |id| deciding.contains(id));
-        stamps.retain(|id, stamp| {
-            let latest = self.runs_of(id).last().and_then(|run| self.stamp(run, id));
-            latest.is_none_or(|(_, recorded)| recorded != *stamp)
-        });
-        stamps
+    /// Returns the deciding claims that have not run in their present form, by id.
+    pub(crate) fn due(&self, manifest: &Manifest, first: &[Measurement]) -> BTreeMap<String, Due> {
+        let (entries, deciding) = (Entry::all(&self.0), manifest.deciding_claims());
+        let stamper = stamper(manifest, first, &entries);
+        let histories = histories(&entries, &stamper);
+
+        let mut due = BTreeMap::new();
+        for claim in stamper.claims().filter(|it| deciding.contains(&*it.id)) {
+            let links = histories.get(&claim.id).map_or(&[][..], Vec::as_slice);
+            if !links.iter().any(|link| link.is_current) {
+                let same = links.iter().rfind(|link| link.names.is_some());
+                let seed = same.and_then(|link| link.entry.seed());
+                let stamp = stamper.stamp(claim);
+                due.insert(claim.id.clone(), Due { stamp, seed });
+            }
+        }
+        due
     }
 
     /// Returns the first root seed from `declared` on that no run has used, so that its results are still unknown.
@@ -199,11 +152,11 @@ impl Table {
         !self.0.seeds.is_empty() && self.0.digests.keys().all(|(run, _)| *run > 0)
     }
 
-    /// Adds a run of the claims that have these stamps.
+    /// Adds a run of these claims.
     pub(crate) fn push(
         &mut self,
         seed: u64,
-        stamps: &BTreeMap<String, Stamp>,
+        claims: &BTreeMap<String, Due>,
         mut run: Report,
         findings: &[Finding],
     ) {
@@ -212,41 +165,12 @@ impl Table {
             .filter(|it| it.verdict == Verdict::NotReproduced);
         run.measurements.extend(failed.map(|it| failure(&it.claim)));
 
-        for (id, stamp) in stamps {
+        for (id, Due { stamp, .. }) in claims {
             let key = (self.0.seeds.len(), id.clone());
             self.0.digests.insert(key, stamp.encode(seed));
         }
         self.0.seeds.push(run);
         self.0.cells.clear();
-    }
-
-    /// Returns the indices of the runs that have a claim.
-    fn runs_of(&self, id: &str) -> impl Iterator<Item = usize> {
-        let has_claim = move |run: &Report| run.measurements.iter().any(|row| row.claim == id);
-        (0..self.0.seeds.len()).filter(move |run| has_claim(&self.0.seeds[*run]))
-    }
-
-    /// Returns the root seed and the stamp of a claim in one run; `None` if an earlier release has written none.
-    fn stamp(&self, run: usize, id: &str) -> Option<(u64, Stamp)> {
-        Stamp::decode(self.0.digests.get(&(run, id.to_owned()))?)
-    }
-
-    fn has_failed(&self, run: usize, id: &str) -> bool {
-        let mut rows = self.0.seeds[run].measurements.iter();
-        rows.any(|row| row.claim == id && row.test.is_empty())
-    }
-
-    /// Returns a claim's failure in one of its runs, whose `latest` has replaced it.
-    fn earlier_failure(&self, run: usize, latest: usize, id: &str) -> EarlierFailure {
-        let (seed, before) = self.stamp(run, id).unzip();
-        let now = self.stamp(latest, id);
-        let is_same =
-            |(before, (_, now)): (Stamp, (u64, Stamp))| before.definition == now.definition;
-        EarlierFailure {
-            claim: id.to_owned(),
-            seed,
-            is_changed: !before.zip(now).is_some_and(is_same),
-        }
     }
 }
 
@@ -287,75 +211,101 @@ pub(crate) fn problem(project: &Project, paper: &LoadedPaper) -> Result<Option<S
     }))
 }
 
-/// Reads the confirmation of the full-size measurements `first`; `None` if none of its results counts. Of a claim that
-/// has changed since its latest run, only a failure does. `check` names such a claim, and a damaged table.
+/// Reads the confirmation of the full-size measurements `first`; `None` if there is nothing to say of it. Of a claim that
+/// has changed since its latest run, only a failure counts. `check` names such a claim.
 pub(super) fn read(
     project: &Project,
     manifest: &Manifest,
     first: &[Measurement],
 ) -> Option<Confirmation> {
     let table = upgraded(project, manifest, first).ok()??;
-    let runs = &table.0.seeds;
-    let rows = runs.iter().flat_map(|run| &run.measurements);
-    let ids: BTreeSet<&str> = rows.map(|row| row.claim.as_str()).collect();
-    let stamps = Stamp::of_claims(manifest, first, |id| ids.contains(id));
-    let judged: Vec<Vec<Finding>> = runs
+    let entries = Entry::all(&table.0);
+    let histories = histories(&entries, &stamper(manifest, first, &entries));
+    // A claim that returns to an earlier form gets its earlier result back.
+    let latest: BTreeMap<&str, &Link<'_>> = histories
         .iter()
-        .map(|run| {
-            let mut run = run.clone();
-            run.measurements.retain(|row| !row.test.is_empty());
-            project.findings(manifest, Size::Paper, &run)
-        })
+        .filter_map(|(id, links)| Some((&**id, links.iter().max_by_key(|it| it.is_current)?)))
         .collect();
+    let mut judged = judge(project, manifest, &table, &latest);
 
     let mut confirmation = Confirmation::default();
-    let mut counted: BTreeMap<&str, &Finding> = BTreeMap::new();
-    for id in ids {
-        let Some(latest) = table.runs_of(id).last() else {
-            continue;
-        };
-        let finding = judged[latest].iter().find(|finding| finding.claim == id);
-        let current = table.stamp(latest, id);
-        let current = current.filter(|(_, stamp)| stamps.get(id) == Some(stamp));
-        confirmation
-            .seeds
-            .extend(current.iter().map(|(seed, _)| seed));
-
-        let is_refuted = finding.is_some_and(|it| it.verdict == Verdict::NotReproduced);
-        if let Some(finding) = finding.filter(|_| current.is_some() || is_refuted) {
-            confirmation.verdicts.insert(id.to_owned(), finding.verdict);
-            counted.insert(id, finding);
+    for (id, latest) in latest {
+        let is_refuted = judged
+            .get(id)
+            .is_some_and(|it| it.verdict == Verdict::NotReproduced);
+        if !latest.is_current && !is_refuted {
+            judged.remove(id);
+        }
+        let verdict = judged.get(id).map(|it| (id.to_owned(), it.verdict));
+        confirmation.verdicts.extend(verdict);
+        if let Some(seed) = latest.entry.seed().filter(|_| latest.is_current) {
+            confirmation.seeds.insert(id.to_owned(), seed);
         }
 
         // The mark `misread` is the only edit that can set a failure aside without a new run.
-        let has_mark = manifest
-            .claim(id)
-            .is_some_and(|claim| !claim.misread_tests.is_empty());
-        let is_excused = has_mark && current.is_some() && !is_refuted;
-        for run in table.runs_of(id).filter(|run| table.has_failed(*run, id)) {
-            if run == latest && !is_excused {
+        let claim = manifest.claim(id);
+        let has_mark = claim.is_some_and(|claim| !claim.misread_tests.is_empty());
+        let is_excused = has_mark && latest.is_current && !is_refuted;
+        for link in &histories[id] {
+            let (is_latest, seed) = (link.entry.run == latest.entry.run, link.entry.seed());
+            if !link.entry.has_failed {
+                if !is_latest || claim.is_none() {
+                    let claims = confirmation.replaced.entry(seed).or_default();
+                    claims.insert(id.to_owned());
+                }
+            } else if is_latest && !is_excused {
                 let verdicts = &mut confirmation.verdicts;
                 verdicts.insert(id.to_owned(), Verdict::NotReproduced);
             } else {
-                let failure = table.earlier_failure(run, latest, id);
-                confirmation.earlier_failures.push(failure);
+                confirmation.earlier_failures.push(EarlierFailure {
+                    claim: id.to_owned(),
+                    seed,
+                    is_changed: link.names.is_none(),
+                });
             }
         }
     }
 
-    if !counted.is_empty() {
-        let findings = manifest
-            .claims
-            .iter()
-            .map(|claim| match counted.get(&*claim.id) {
-                Some(finding) => (*finding).clone(),
-                None => Finding {
-                    claim: claim.id.clone(),
-                    ..Finding::default()
-                },
-            });
+    if !judged.is_empty() {
+        let findings = manifest.claims.iter().map(|claim| {
+            judged.remove(&claim.id).unwrap_or_else(|| Finding {
+                claim: claim.id.clone(),
+                ..Finding::default()
+            })
+        });
         confirmation.findings = findings.collect();
     }
-    let is_empty = confirmation.verdicts.is_empty() && confirmation.earlier_failures.is_empty();
+    let is_empty = confirmation.verdicts.is_empty()
+        && confirmation.earlier_failures.is_empty()
+        && confirmation.replaced.is_empty();
     (!is_empty).then_some(confirmation)
+}
+
+/// Judges each claim's linked entry by the present criteria, and returns the findings by id.
+fn judge(
+    project: &Project,
+    manifest: &Manifest,
+    table: &Table,
+    links: &BTreeMap<&str, &Link<'_>>,
+) -> BTreeMap<String, Finding> {
+    let mut findings = BTreeMap::new();
+    for (index, run) in table.0.seeds.iter().enumerate() {
+        let link = |id: &str| links.get(id).filter(|link| link.entry.run == index);
+        let mut report = Report {
+            tables: run.tables.clone(),
+            ..Report::default()
+        };
+        for claim in &manifest.claims {
+            if let Some(link) = link(&claim.id) {
+                let now = Names::of(claim);
+                let then = link.names.as_ref().unwrap_or(&now);
+                let rows = then.rename(&run.measurements, &now);
+                report.measurements.extend(rows);
+            }
+        }
+        let judged = project.findings(manifest, Size::Paper, &report).into_iter();
+        let own = judged.filter(|it| link(&it.claim).is_some());
+        findings.extend(own.map(|it| (it.claim.clone(), it)));
+    }
+    findings
 }

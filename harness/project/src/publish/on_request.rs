@@ -8,7 +8,7 @@ use harness_core::tuning::{CANDIDATES, CHOICES};
 use harness_report::{Provenance, Report, write_atomically};
 
 use crate::records::committed::committed_folder;
-use crate::records::evidence::{on_request, stability};
+use crate::records::evidence::{failures, on_request, stability};
 use crate::staleness::memo;
 use crate::staleness::recording::rewrite_report;
 use crate::workspace::{LoadedPaper, Project};
@@ -37,6 +37,7 @@ pub(crate) fn take_out(project: &Project, paper: &LoadedPaper, size: Size) -> Re
     }
 
     if size == Size::Paper && !moved.is_empty() {
+        failures::record_report(project, slug)?;
         record(project, slug, moved, &report, &names)?;
     }
     stability::narrow(

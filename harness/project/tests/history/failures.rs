@@ -83,6 +83,17 @@ fn a_failure_outlasts_its_report_and_needs_no_run_to_be_recorded() {
 }
 
 #[test]
+fn a_failure_stays_when_its_experiment_leaves_the_report() {
+    let repository = Repository::new(&edit(&failing(), KIND, "\"C2\""));
+    repository.remove(FAILURES);
+    let manifest = edit(&edit(&failing(), KIND, "\"C2\""), r#", "C2"]"#, "]");
+    let manifest = edit(&manifest, "\"second\"", "\"second\"\non-request = true");
+    let project = repository.open(&manifest);
+    project.render(&[], None, false).expect("it renders");
+    repository.assert_reserved(&manifest, "removed-test");
+}
+
+#[test]
 fn a_failed_test_is_the_same_under_other_names() {
     let repository = Repository::new(&failing());
     let renamed = edit(&failing(), "[{ metric", "[{ name = \"new\", metric").replace("C2", "C3");

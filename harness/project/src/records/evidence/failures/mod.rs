@@ -70,6 +70,19 @@ pub(crate) fn record_judged_again(
     })
 }
 
+/// Records the failures of the full-size report on disk. Call it before claims leave that report.
+pub(crate) fn record_report(project: &Project, slug: &str) -> Result<()> {
+    let rows = known_rows(project, slug)?;
+    Ok(table::write(&table::path(&project.root, slug), &rows)?)
+}
+
+/// Returns the rows of the table, and those of the report on disk.
+fn known_rows(project: &Project, slug: &str) -> Result<Vec<Row>> {
+    let mut rows = read_table(project, slug).map_err(anyhow::Error::msg)?;
+    add_measured_report(project, slug, &mut rows);
+    Ok(rows)
+}
+
 /// Writes the table if `update` returns true.
 fn record_with(
     project: &Project,
@@ -81,8 +94,7 @@ fn record_with(
         return Ok(());
     }
     let slug = &manifest.paper.slug;
-    let mut rows = read_table(project, slug).map_err(anyhow::Error::msg)?;
-    add_measured_report(project, slug, &mut rows);
+    let mut rows = known_rows(project, slug)?;
 
     let findings = results.claims.iter().map(|claim| &claim.finding);
     let outcome = Outcome::new(manifest, findings, results.evidence.confirmation.as_ref());

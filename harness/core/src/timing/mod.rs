@@ -20,7 +20,7 @@ use crate::axes::Axes;
 use crate::model::{ExperimentSpec, Manifest, SECONDS, Seconds, UNMARKED, WARM_UP};
 use crate::run::{Curve, Run, RunTable};
 use crate::size::Size;
-use crate::statistics::{median, standard_deviation};
+use crate::statistics::{median, quantile};
 
 /// The start of the name of a curve that holds the times of one round.
 const ROUND: &str = "seconds:round-";
@@ -131,7 +131,7 @@ impl Timings {
         })
     }
 
-    /// Returns the largest standard error of a cell's total time, as a fraction of that time. The part that all cells of
+    /// Returns the largest standard error of a cell's median time, as a fraction of that time. The part that all cells of
     /// a round share is left out, because it cancels in their ratios.
     pub fn relative_error(&self) -> f64 {
         let logarithms = self.cells.values().map(|times| {
@@ -147,7 +147,9 @@ impl Timings {
             let others = |own: f64, sum: f64| (sum - own) / (count - 1.0).max(1.0);
             let rounds = cell.iter().zip(&sums);
             let relative: Vec<f64> = rounds.map(|(own, sum)| own - others(*own, *sum)).collect();
-            standard_deviation(&relative) / (relative.len() as f64).sqrt()
+            // For normal data, this is the standard error of the median. Like the median, it ignores a disturbed round.
+            let spread = quantile(&relative, 0.75) - quantile(&relative, 0.25);
+            0.93 * spread / (relative.len() as f64).sqrt()
         });
         errors.fold(0.0, f64::max)
     }

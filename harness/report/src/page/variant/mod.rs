@@ -280,7 +280,7 @@ impl<'a> Page<'a> {
         }
 
         if let Some(ranked) = ranked {
-            return context! { table => sweep_view(&ranked, spec), ..common };
+            return context! { table => sweep_view(&ranked, spec), rest => (), ..common };
         }
 
         // A sweep that includes the paper's setting needs no comparison with the reference run.

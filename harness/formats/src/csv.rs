@@ -160,7 +160,9 @@ pub(crate) fn write_rows<'a, const N: usize>(
 
 /// Encodes rows of text whose first is the header. Unlike a data frame's, its names may repeat.
 pub fn write_texts(rows: impl IntoIterator<Item: IntoIterator<Item: AsRef<str>>>) -> Vec<u8> {
-    let mut file = csv::Writer::from_writer(Vec::new());
+    let mut file = csv::WriterBuilder::new()
+        .flexible(true)
+        .from_writer(Vec::new());
     for row in rows {
         record(&mut file, row.into_iter());
     }

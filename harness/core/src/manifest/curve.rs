@@ -5,11 +5,13 @@ use super::figure::{horizontal, scale};
 use super::keys::CURVE;
 use super::plugin;
 use super::points::{self, PointsFile};
+use super::points_header::Expected;
 use super::points_text::{is_local, sections};
 use super::range::read_interval;
 use super::reader::{Node, Table, forbid};
 use crate::interpolation::Scales;
 use crate::model::{CurveMatch, Figure, PublishedCurve, PublishedPoints, Selection, Tolerance};
+use crate::size::Size;
 use crate::value::Value;
 
 /// A curve with its source node, and the locations of its points.
@@ -52,16 +54,16 @@ fn curve<'a>(table: &Table<'a>, text: &str, experiments: &[ExperimentDraft<'_>])
     let id = table.name("id");
     let mut figures = experiments.iter().flat_map(|draft| &draft.spec.figures);
     let figure = figures.find(|figure| figure.published.as_ref() == Some(&id));
-    let file = points_file(table, text).unwrap_or_default();
+    let x = table.get("x").and_then(horizontal);
+    let x = x.or(figure.map(|it| it.x.clone())).unwrap_or_default();
+    let file = points_file(table, text, x.name(), experiments).unwrap_or_default();
 
     let log = |key: &str, of_figure: fn(&Figure) -> bool| match figure {
         Some(figure) if !table.node.has(key) => of_figure(figure),
         _ => scale(table, key),
     };
-    let x = table.get("x").and_then(horizontal);
     let data = PublishedPoints {
-        x: x.or(figure.map(|figure| figure.x.clone()))
-            .unwrap_or_default(),
+        x,
         scales: Scales {
             x_log: log("x-scale", |figure| figure.x_log),
             y_log: log("y-scale", |figure| figure.y_log),
@@ -101,7 +103,12 @@ fn curve<'a>(table: &Table<'a>, text: &str, experiments: &[ExperimentDraft<'_>])
 }
 
 /// Reads a curve's points; `None` if they are invalid, or if the text lacks them.
-fn points_file(table: &Table<'_>, text: &str) -> Option<PointsFile> {
+fn points_file(
+    table: &Table<'_>,
+    text: &str,
+    x: &str,
+    experiments: &[ExperimentDraft<'_>],
+) -> Option<PointsFile> {
     let node = table.get("file")?;
     let name = node.line()?;
     if !is_local(name) {
@@ -112,7 +119,19 @@ fn points_file(table: &Table<'_>, text: &str) -> Option<PointsFile> {
 
     let wide = table.optional_name("columns");
     let section = sections(text).into_iter().find(|it| it.name == name)?;
-    let file = points::read(&section.rows(), wide.as_deref(), node.span);
+    let mut names = Vec::new();
+    for ExperimentDraft { spec, .. } in experiments {
+        match &wide {
+            Some(axis) => names.extend(
+                spec.axis_values(axis, Size::Paper)
+                    .iter()
+                    .map(Value::to_string),
+            ),
+            None => names.extend(spec.axis_names().into_iter().map(str::to_owned)),
+        }
+    }
+    let wide = wide.as_deref();
+    let file = points::read(&section.rows(), &Expected { wide, names, x }, node.span);
     file.map_err(|problem| node.push(*problem)).ok()
 }
 

@@ -1,10 +1,20 @@
 //! Turns the rows of a file into published points.
+//!
+//! Every cell below the header enters a point, or the file is refused. Two blocks of rows are never joined into one curve.
 
+use std::collections::BTreeMap;
+
+use super::points_header::{
+    self, Columns, Expected, Header, SeriesColumns, number, starts_like_number,
+};
 use super::points_text::{MAX_PUBLISHED_POINTS, Row};
 use crate::axes::Axes;
 use crate::diagnostics::{Problem, Span};
-use crate::model::PublishedPoint;
+use crate::model::{PublishedPoint, readable};
 use crate::value::Value;
+
+const ONE_TABLE: &str =
+    "put all curves in one table such as `method,x,y`, or give each its own file and [[curve]]";
 
 /// The points of a file, with the location of each.
 #[derive(Default)]
@@ -13,140 +23,121 @@ pub(super) struct PointsFile {
     pub(super) axes: Vec<String>,
     /// The headings of x and y, in a file with one point in each row.
     pub(super) names: [String; 2],
-    /// The first row.
+    /// The header, or else the first row.
     pub(super) header: Span,
     /// Ordered by series and position.
     pub(super) points: Vec<(PublishedPoint, Span)>,
 }
 
-/// The columns that give one point in each row.
-struct Columns<'a> {
-    x: usize,
-    y: usize,
-    series: SeriesColumns<'a>,
-}
-
-/// The source of a point's axis values.
-enum SeriesColumns<'a> {
-    /// The cells of these columns, by axis.
-    InRows(Vec<(&'a str, usize)>),
-    /// The heading of its column. Such a series may have fewer points than others.
-    InHeader(Axes),
-}
-
-/// Reads the rows of a file. `wide` names the axis whose values head the columns, if each series has its own.
+/// Reads the rows of a file. `location` is its name in the manifest.
 pub(super) fn read(
     rows: &[Row<'_>],
-    wide: Option<&str>,
+    expected: &Expected<'_>,
     location: Span,
 ) -> Result<PointsFile, Box<Problem>> {
     let no_points = || {
         Problem::new(location, "this file has no points").note("give a row `x,y` for each point")
     };
-    let (first, below) = rows.split_first().ok_or_else(no_points)?;
-    let has_header = first.cells.iter().any(|cell| number(cell).is_none());
-    let (names, rows) = if has_header {
-        (&first.cells[..], below)
-    } else {
-        (&["x", "y"][..], rows)
-    };
-    if first.cells.len() < 2 || first.cells.len() != names.len() {
-        let problem = Problem::new(first.span, "expected two columns, x and y");
-        return Err(problem
-            .note("for several series, start with a header such as `method,x,y`")
-            .into());
-    }
+    let header = points_header::read(rows, expected)?.ok_or_else(no_points)?;
+    let (above, rows) = rows.split_at(header.end);
 
-    if let Some(axis) = wide.filter(|axis| names.contains(axis)) {
-        let problem = Problem::new(
-            first.span,
-            format!("this file names its series in the column `{axis}`"),
-        );
-        return Err(problem.note("remove `columns` from its [[curve]]").into());
-    }
-
-    let all = wide.map_or_else(
-        || vec![long_columns(names)],
-        |axis| wide_columns(names, axis),
-    );
     let mut points = Vec::new();
+    let mut blocks = Blocks::default();
     for row in rows {
-        for columns in &all {
-            points.extend(columns.point(row)?.map(|point| (point, row.span)));
+        // Files that were concatenated repeat their header.
+        if row.is_break() || above.last().is_some_and(|it| it.cells == row.cells) {
+            blocks.pass(row);
+            continue;
+        }
+        for point in header.points(row)? {
+            blocks.add(&point, row)?;
+            points.push((point, row.span));
+        }
+        if points.len() > MAX_PUBLISHED_POINTS {
+            let message = format!("this file has more than {MAX_PUBLISHED_POINTS} points");
+            let note = "keep fewer points of each curve";
+            return Err(Problem::new(location, message).note(note).into());
         }
     }
     if points.is_empty() {
         return Err(no_points().into());
     }
-    if points.len() > MAX_PUBLISHED_POINTS {
-        let problem = Problem::new(location, format!("this file has {} points", points.len()));
-        return Err(problem
-            .note(format!("allowed: up to {MAX_PUBLISHED_POINTS}"))
-            .into());
-    }
 
-    let axes = match &all[0].series {
-        SeriesColumns::InRows(columns) => columns.iter().map(|(axis, _)| *axis).collect(),
-        SeriesColumns::InHeader(_) => Vec::from_iter(wide),
+    let Columns { x, y, series, .. } = &header.columns[0];
+    let (axes, names) = match series {
+        SeriesColumns::InRows(columns) => (
+            columns.iter().map(|(axis, _)| axis.clone()).collect(),
+            [x, y].map(|index| header.names[*index].to_lowercase()),
+        ),
+        SeriesColumns::InHeader(series) => (
+            series.names().map(str::to_owned).collect(),
+            Default::default(),
+        ),
     };
     Ok(PointsFile {
-        axes: axes.into_iter().map(str::to_owned).collect(),
-        names: match wide {
-            Some(_) => Default::default(),
-            None => [all[0].x, all[0].y].map(|index| names[index].to_lowercase()),
-        },
-        header: first.span,
-        points: ordered(points)?,
+        axes,
+        names,
+        header: header.span,
+        points: ordered(points, expected.x)?,
     })
 }
 
-/// Returns the columns of a file with one point in each row: those called x and y, or else the last two.
-fn long_columns<'a>(names: &[&'a str]) -> Columns<'a> {
-    let find = |name: &str| names.iter().position(|it| it.eq_ignore_ascii_case(name));
-    let last_two = (names.len() - 2, names.len() - 1);
-    let (x, y) = find("x").zip(find("y")).unwrap_or(last_two);
-    let others = names.iter().copied().zip(0..);
-    let others = others.filter(|(_, index)| ![x, y].contains(index));
-    let series = SeriesColumns::InRows(others.collect());
-    Columns { x, y, series }
-}
+impl Header {
+    /// Reads the points of a row that is not empty.
+    fn points(&self, row: &Row<'_>) -> Result<Vec<PublishedPoint>, Box<Problem>> {
+        let x = self.columns[0].x;
+        if !row.filled().any(starts_like_number) || row.cell(x).eq_ignore_ascii_case(&self.names[x])
+        {
+            let message = "this row is no point, so the file seems to have several tables";
+            let problem = Problem::new(row.span, message).related("the first table", self.span);
+            let remark = "start a title or a remark with `#`";
+            return Err(problem.note(ONE_TABLE).note(remark).into());
+        }
 
-/// Returns the columns of each series: a pair `NAME X` and `NAME Y`, or else one column beside a shared first one.
-fn wide_columns(names: &[&str], axis: &str) -> Vec<Columns<'static>> {
-    let columns = |x, y, name: &str| Columns {
-        x,
-        y,
-        series: SeriesColumns::InHeader(Axes::new().with(axis, Value::parse(name))),
-    };
-    let pairs = names.chunks(2).zip((0..).step_by(2)).map(|(pair, x)| {
-        let stem = |index: usize, letters: [char; 2]| {
-            pair.get(index)?.strip_suffix(letters)?.strip_suffix(' ')
+        let is_unnamed = |index: usize| self.names.get(index).is_none_or(String::is_empty);
+        let mut cells = row.cells.iter().enumerate();
+        if let Some((index, cell)) = cells.find(|(index, it)| !it.is_empty() && is_unnamed(*index))
+        {
+            let message = format!("`{cell}` is in column {}, which has no heading", index + 1);
+            let problem = Problem::new(row.span, message)
+                .note("name that column in a header, or delete it")
+                .note("with decimal commas, separate the columns by semicolons");
+            return Err(problem.into());
+        }
+
+        // A series may lack a point, unless it has a cell of its own in this row.
+        let shares_x = self.columns.iter().all(|it| it.x == x);
+        let has_cell = |columns: &&Columns| {
+            let own = [
+                Some(columns.y),
+                columns.error,
+                (!shares_x).then_some(columns.x),
+            ];
+            own.into_iter().flatten().any(|it| !row.cell(it).is_empty())
         };
-        let name = stem(0, ['x', 'X']).filter(|name| Some(*name) == stem(1, ['y', 'Y']))?;
-        Some(columns(x, x + 1, name))
-    });
-    let shared = || (1..names.len()).map(|y| columns(0, y, names[y])).collect();
-    pairs.collect::<Option<_>>().unwrap_or_else(shared)
+        let mut given: Vec<&Columns> = self.columns.iter().filter(has_cell).collect();
+        if given.is_empty() {
+            given.push(&self.columns[0]);
+        }
+        given.into_iter().map(|it| it.point(row)).collect()
+    }
 }
 
-impl Columns<'_> {
-    /// Reads one row's point; `None` if this series has none there.
-    fn point(&self, row: &Row<'_>) -> Result<Option<PublishedPoint>, Box<Problem>> {
-        let cell = |index: usize| row.cells.get(index).copied().unwrap_or_default();
+impl Columns {
+    fn point(&self, row: &Row<'_>) -> Result<PublishedPoint, Box<Problem>> {
         let series = match &self.series {
-            SeriesColumns::InHeader(_) if cell(self.y).is_empty() => return Ok(None),
             SeriesColumns::InHeader(series) => series.clone(),
             SeriesColumns::InRows(columns) => {
-                let given = columns.iter().filter(|(_, index)| !cell(*index).is_empty());
+                let given = columns.iter().filter(|(_, it)| !row.cell(*it).is_empty());
                 given.fold(Axes::new(), |axes, (axis, index)| {
-                    axes.with(*axis, Value::parse(cell(*index)))
+                    axes.with(axis, Value::parse(row.cell(*index)))
                 })
             }
         };
 
         let read = |name: &str, index: usize| {
-            number(cell(index)).ok_or_else(|| {
-                let message = match cell(index) {
+            number(row.cell(index)).ok_or_else(|| {
+                let message = match row.cell(index) {
                     "" => format!("this point has no {name}"),
                     text => format!("{name} is `{text}`, which is not a finite number"),
                 };
@@ -155,22 +146,72 @@ impl Columns<'_> {
             })
         };
         let (x, y) = (read("x", self.x)?, read("y", self.y)?);
-        Ok(Some(PublishedPoint {
+
+        let error = match self.error.map_or("", |index| row.cell(index)) {
+            "" => 0.0,
+            text => number(text).filter(|it| *it >= 0.0).ok_or_else(|| {
+                let message = format!("the error is `{text}`, which is not a number of at least 0");
+                let note = "give half the length of the error bar in the units of y, or leave the cell empty";
+                Problem::new(row.span, message).note(note)
+            })?,
+        };
+        Ok(PublishedPoint {
             series,
             x,
             y,
-            error: 0.0,
-        }))
+            error,
+        })
     }
 }
 
-fn number(cell: &str) -> Option<f64> {
-    Value::parse(cell).as_f64()
+/// Follows the blocks of a file. As in gnuplot, a curve may continue to the right after one empty line. Anything more
+/// ends it.
+#[derive(Default)]
+struct Blocks {
+    /// The largest x of each series, and the breaks before its latest point.
+    series: BTreeMap<Axes, (f64, Breaks)>,
+    breaks: Breaks,
+    is_after_break: bool,
 }
 
-/// Sorts the points, drops copies, and refuses two values at one position.
+#[derive(Clone, Copy, Default)]
+struct Breaks {
+    all: usize,
+    /// Those that end every curve.
+    ends: usize,
+}
+
+impl Blocks {
+    /// Passes an empty line, a remark or a repeated header.
+    fn pass(&mut self, row: &Row<'_>) {
+        self.breaks.all += 1;
+        self.breaks.ends += usize::from(self.is_after_break || row.width() > 0);
+        self.is_after_break = true;
+    }
+
+    fn add(&mut self, point: &PublishedPoint, row: &Row<'_>) -> Result<(), Box<Problem>> {
+        self.is_after_break = false;
+        let now = self.breaks;
+        let entry = self.series.entry(point.series.clone());
+        let (last, before) = entry.or_insert((point.x, now));
+        if now.ends > before.ends || now.all > before.all && point.x <= *last {
+            let message =
+                "this file has several tables, and this one would be added to an earlier curve";
+            let same = "if it is the same curve, delete the lines between its tables";
+            return Err(Problem::new(row.span, message)
+                .note(ONE_TABLE)
+                .note(same)
+                .into());
+        }
+        (*last, *before) = (last.max(point.x), now);
+        Ok(())
+    }
+}
+
+/// Sorts the points, drops copies, and refuses two values at one position of the quantity `x`.
 fn ordered(
     mut points: Vec<(PublishedPoint, Span)>,
+    x: &str,
 ) -> Result<Vec<(PublishedPoint, Span)>, Box<Problem>> {
     let order =
         |a: &PublishedPoint, b: &PublishedPoint| a.series.cmp(&b.series).then(a.x.total_cmp(&b.x));
@@ -182,7 +223,7 @@ fn ordered(
         .find(|it| order(&it[0].0, &it[1].0).is_eq())
     {
         Some([(point, first), (_, second)]) => {
-            let message = format!("this series has two values at x = {}", Value::from(point.x));
+            let message = format!("this series has two values at {x} = {}", readable(point.x));
             let problem = Problem::new(*second, message).related("the other", *first);
             Err(problem
                 .note("delete one, or add a column such as `method` that tells the series apart")

@@ -14,7 +14,8 @@ const ROW: &str = "# ";
 /// The maximum number of points of one curve.
 pub const MAX_PUBLISHED_POINTS: usize = 2_000;
 
-/// One row of a file of points, whose numbers have a decimal point.
+/// One row of a file of points, whose numbers have a decimal point. An empty line has one empty cell, and a remark has
+/// the cell `#`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct PointsRow {
     /// Its line in the file, from 1.
@@ -106,6 +107,29 @@ pub(super) struct Row<'a> {
     /// The location of its cells in [`Section::quoted`].
     pub(super) span: Span,
     pub(super) cells: Vec<&'a str>,
+}
+
+impl<'a> Row<'a> {
+    /// Returns a cell. Those beyond the end of the row are empty.
+    pub(super) fn cell(&self, index: usize) -> &'a str {
+        self.cells.get(index).copied().unwrap_or_default()
+    }
+
+    /// Iterates over the cells that are not empty.
+    pub(super) fn filled(&self) -> impl Iterator<Item = &'a str> {
+        self.cells.iter().copied().filter(|cell| !cell.is_empty())
+    }
+
+    /// Returns the number of cells, without the empty ones at its end.
+    pub(super) fn width(&self) -> usize {
+        let last = self.cells.iter().rposition(|cell| !cell.is_empty());
+        last.map_or(0, |index| index + 1)
+    }
+
+    /// Returns whether it is an empty line or a remark.
+    pub(super) fn is_break(&self) -> bool {
+        matches!(self.cells[..], ["" | "#"])
+    }
 }
 
 /// Returns the files of points in a manifest's text.

@@ -84,6 +84,25 @@ pub enum FigureX {
     Axis(String),
 }
 
+impl FigureX {
+    /// Returns the name of the quantity in the manifest.
+    pub fn name(&self) -> &str {
+        match self {
+            Self::Step => "step",
+            Self::Metric(name) | Self::Axis(name) => name,
+        }
+    }
+}
+
+/// Returns a number for a sentence or a label. A computed one such as 2/3, with more than twelve digits, keeps six.
+pub fn readable(number: f64) -> Value {
+    let rounded = |decimals: usize| format!("{number:.decimals$e}").parse().unwrap_or(number);
+    match Value::from(number) {
+        Value::Float(_) if rounded(11).to_bits() != number.to_bits() => rounded(5).into(),
+        value => value,
+    }
+}
+
 /// A prediction or bound in a figure: `overlays = { metric = "label" }`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Overlay {

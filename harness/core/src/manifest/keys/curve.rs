@@ -14,7 +14,8 @@ pub(in crate::manifest) static CURVE: Form = Form {
         required("source", Line, "The paper's figure or table. Curves with the same source are judged as one. If it starts \
              with `Table`, x has no reading error.", "\"Figure 3\""),
         required("file", Line, "A table of up to 2,000 points, beside or below `paper.toml`. It has a column for each axis \
-             that varies, and then x and y. Two columns need no header.", "\"published/figure-3b.csv\""),
+             that varies, and then x and y. Two columns need no header. A column `error` beside `y` holds half \
+             the length of each error bar.", "\"published/figure-3b.csv\""),
         optional("columns", Name, "The axis whose values head the columns, if each series has a column beside x, or its \
              own columns X and Y.", "\"method\""),
         optional("reading-error", Either(&[Line, Number]), "How precisely y was read: a percentage, a factor such as `\"1.5x\"`, or a \

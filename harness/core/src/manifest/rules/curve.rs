@@ -15,7 +15,7 @@ use crate::manifest::curve::{CurveDraft, named};
 use crate::manifest::paper::Draft;
 use crate::manifest::reader::Node;
 use crate::manifest::test::TestDraft;
-use crate::model::{Figure, FigureX, Kind, POSITION, PublishedPoint, TableSpec};
+use crate::model::{Figure, FigureX, Kind, POSITION, PublishedPoint, TableSpec, readable};
 use crate::size::Size;
 use crate::value::Value;
 
@@ -135,10 +135,7 @@ fn check_header(
     metric: &str,
 ) -> Result<(), Box<Problem>> {
     let spec = &subject.draft.spec;
-    let x = match &curve.curve.data.x {
-        FigureX::Step => "step",
-        FigureX::Axis(name) | FigureX::Metric(name) => name,
-    };
+    let x = curve.curve.data.x.name();
     for ((role, expected), name) in [("x", x), ("y", metric)].into_iter().zip(&curve.file.names) {
         let is_known = [x, "step"].contains(&name.as_str()) || spec.descriptions.contains_key(name);
         if is_known && name != expected && name != role {
@@ -252,9 +249,10 @@ fn check_table(curve: &CurveDraft<'_>, subject: Subject<'_>, table: &TableSpec, 
             .any(|(_, points)| data.scales.interpolate(&points, *x).is_some());
         if !is_covered && !data.points.is_empty() {
             let message = format!(
-                "curve `{}` does not reach x = {}",
+                "curve `{}` does not reach {} = {}",
                 curve.curve.id,
-                Value::from(*x)
+                data.x.name(),
+                readable(*x)
             );
             location.reject(
                 message,
@@ -312,7 +310,8 @@ fn check_test(curve: &CurveDraft<'_>, subject: Subject<'_>, draft: &TestDraft<'_
                     "extend the experiment"
                 };
                 let message = format!(
-                    "this point lies outside the run, which covers x = {first} to {last} at full size"
+                    "this point lies outside the run, which covers {} = {first} to {last} at full size",
+                    curve_match.published.x.name()
                 );
                 Problem::new(locate(curve, point), message).note(format!(
                     "{extend}, or add `x-range = [{first}, {last}]` to test `{}`",

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 use std::mem::take;
 
 use harness_core::claims::{Claim, Criterion, Estimand, Finding, Part, PartState, Verdict};
+use harness_core::manifest::readable;
 use harness_project::PaperRun;
 use harness_report::{StatementRow, deciding_test, describe_bound, missing_number, wider_interval};
 
@@ -165,7 +166,8 @@ fn describe(paper: &PaperRun, claim: &Claim, finding: &Finding, has_reasons: boo
     let overall = match paper.manifest.shown_part(claim, finding) {
         Some(part) if finding.cause.is_empty() => part,
         part => {
-            let number = part.map(|part| format!("Measured: {}.", measured(paper, part, None)));
+            let number =
+                part.map(|part| format!("Measured: {}.", measured(paper, claim, part, None)));
             let reason = match finding.verdict {
                 _ if !has_reasons => "The reason is below.".to_owned(),
                 Verdict::Inconclusive => format!("Not decided: {}", finding.reason()),
@@ -190,7 +192,7 @@ fn describe(paper: &PaperRun, claim: &Claim, finding: &Finding, has_reasons: boo
 
     let test = claim.tests.iter().find(|test| test.name == part.test);
     let bound = test.and_then(|test| describe_bound(&paper.manifest, test, part));
-    let measured = measured(paper, part, bound.as_deref());
+    let measured = measured(paper, claim, part, bound.as_deref());
     let mut sentences = vec![statement, format!("Measured: {measured}.")];
     sentences.extend(committed(paper, claim, part));
     if part.state != PartState::Met {
@@ -217,7 +219,7 @@ fn describe(paper: &PaperRun, claim: &Claim, finding: &Finding, has_reasons: boo
 }
 
 /// Formats a part as `TEST GROUP: ESTIMATE [LOW, HIGH]`, or with the `bound` that replaces its estimate.
-fn measured(paper: &PaperRun, part: &Part, bound: Option<&str>) -> String {
+fn measured(paper: &PaperRun, claim: &Claim, part: &Part, bound: Option<&str>) -> String {
     // A test may start with the name of its dataset.
     let test = paper
         .replaced
@@ -225,7 +227,7 @@ fn measured(paper: &PaperRun, part: &Part, bound: Option<&str>) -> String {
         .find_map(|name| part.test.strip_prefix(&format!("{name}: ")))
         .unwrap_or(&part.test);
 
-    let mut group = part.group.clone();
+    let mut group = claim.shown_group(&part.test, &part.group);
     // The value that selects a replaced dataset has the name of the user's file.
     if !paper.replaced.is_empty() {
         for (axis, value) in part.group.iter() {
@@ -271,10 +273,16 @@ fn committed(paper: &PaperRun, claim: &Claim, part: &Part) -> Option<String> {
 fn criterion(part: &Part) -> String {
     match part.estimand {
         Estimand::Share { at_least } => {
-            format!("met in a fraction of at least {at_least} of the runs")
+            format!(
+                "met in a fraction of at least {} of the runs",
+                readable(at_least)
+            )
         }
         Estimand::ViolationsAtMost { p } => {
-            format!("missed in a fraction of at most {p} of the runs")
+            format!(
+                "missed in a fraction of at most {} of the runs",
+                readable(p)
+            )
         }
         _ => limits(part.criterion),
     }
@@ -282,7 +290,9 @@ fn criterion(part: &Part) -> String {
 
 /// Formats the limits of an estimate.
 pub(crate) fn limits(Criterion { low, high, open }: Criterion) -> String {
-    match (low.is_finite(), high.is_finite(), open) {
+    let [has_low, has_high] = [low, high].map(f64::is_finite);
+    let [low, high] = [low, high].map(readable);
+    match (has_low, has_high, open) {
         (true, true, _) => format!("between {low} and {high}"),
         (true, false, true) => format!("above {low}"),
         (true, false, false) => format!("at least {low}"),

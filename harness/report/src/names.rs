@@ -1,6 +1,6 @@
 //! The names under which axes and their values appear in tables, figures and captions.
 
-use harness_core::manifest::Manifest;
+use harness_core::manifest::{Manifest, readable};
 use harness_core::{Axes, Value};
 
 use crate::templates::code;
@@ -53,8 +53,10 @@ impl<'a> Names<'a> {
 
     /// Returns the name of a value, or a number without its unit.
     pub(crate) fn value(self, value: &Value) -> String {
-        let Value::Text(word) = value else {
-            return value.to_string();
+        let word = match value {
+            Value::Text(word) => word,
+            Value::Float(number) => return readable(*number).to_string(),
+            _ => return value.to_string(),
         };
         let names = &self.manifest.names;
         let in_experiment = names.get(&format!("{}.{word}", self.experiment));
@@ -68,7 +70,7 @@ impl<'a> Names<'a> {
     /// Like [`Self::value`], but a number has its unit.
     pub(crate) fn quantity(self, axis: &str, value: &Value) -> String {
         match self.manifest.units.get(axis) {
-            Some(unit) if value.as_text().is_none() => format!("{value} {unit}"),
+            Some(unit) if value.as_text().is_none() => format!("{} {unit}", self.value(value)),
             _ => self.value(value),
         }
     }

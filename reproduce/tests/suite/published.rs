@@ -189,7 +189,7 @@ fn x_may_be_a_cost_or_an_axis() {
     folder.write("figure-2.csv", "method,x,y\nfast,40,0.2\nfast,1600,0.005\n");
     assert_says(
         &verdict(&folder, &[]),
-        "outside a run, which covers x = 8 to 800",
+        "outside a run, which covers bits = 8 to 800",
     );
 
     let over_steps = [
@@ -230,7 +230,7 @@ fn a_point_that_the_run_cannot_decide_is_never_skipped() {
     let folder = paper(&[], POINTS);
     assert_says(
         &verdict(&folder, &["--size", "smoke"]),
-        "untested: this size does not reach the published point method=fast x=50",
+        "untested: this size does not reach the published point method=fast step=50",
     );
 
     // On linear axes, the line from step 3 to step 10 overestimates 1/5 by a third.
@@ -342,7 +342,7 @@ fn a_faulty_file_gets_one_message_with_its_line() {
         ),
         (
             "fast,200,0.1",
-            "outside the run, which covers x = 1 to 100",
+            "outside the run, which covers step = 1 to 100",
             "`x-range = [1, 100]`",
         ),
         (
@@ -351,7 +351,7 @@ fn a_faulty_file_gets_one_message_with_its_line() {
             "`within = 0.01`",
         ),
         ("fast,0,2", "outside the run", "`from-zero = true`"),
-        ("fast,5,0.3", "two values at x = 5", "the other: line 3"),
+        ("fast,5,0.3", "two values at step = 5", "the other: line 3"),
         (
             "fast,7,n/a",
             "y is `n/a`, which is not a finite number",
@@ -410,7 +410,7 @@ fn a_faulty_manifest_gets_one_message() {
             "\"gone.csv\"",
             "gone.csv, which line 9 of paper.toml names, does not exist",
         ),
-        ("at = [4, 25]", "at = [400]", "does not reach x = 400"),
+        ("at = [4, 25]", "at = [400]", "does not reach step = 400"),
         ("scale = 1,", "scale = [1, 3],", "cells as one"),
     ] {
         let one_figure = ("series = \"method\"", "series = [\"method\", \"scale\"]");

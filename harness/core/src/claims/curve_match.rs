@@ -103,7 +103,7 @@ impl Test {
     /// Says why a comparison with published points must wait for the full size.
     pub(super) fn deferred_match(&self, spec: &ExperimentSpec, size: Size) -> Option<String> {
         let point = self.uncovered(spec, size)?.point;
-        let label = point.series.clone().with(POSITION, point.x);
+        let label = self.shown_group(&point.series.clone().with(POSITION, point.x));
         Some(format!(
             "this size does not reach the published point {label}, so the test needs `--size full`"
         ))
@@ -195,8 +195,9 @@ impl CurveMatch {
             [curve.first(), curve.last()].map(|it| three_digits(it.map_or(f64::NAN, |it| it.0)));
         Measured::Absent(Reason::unsettled(
             format!(
-                "curve `{}` has points outside a run, which covers x = {first} to {last}",
-                self.curve
+                "curve `{}` has points outside a run, which covers {} = {first} to {last}",
+                self.curve,
+                self.published.x.name()
             ),
             format!("run longer, or add `x-range = [{first}, {last}]` to the test"),
         ))

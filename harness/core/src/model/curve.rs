@@ -1,8 +1,11 @@
 //! Points from a paper's figures and tables, and the tests that compare our runs with them.
 
-use super::{Claim, Criterion, Figure, FigureX, Manifest, Selection, Statistic, TableSpec};
+use super::{
+    Claim, Criterion, Figure, FigureX, Manifest, Selection, Statistic, TableSpec, Test, readable,
+};
 use crate::axes::Axes;
 use crate::interpolation::Scales;
+use crate::value::Value;
 
 /// The name under which a published point's position joins the axis values of a part, or of a table's row.
 pub const POSITION: &str = "x";
@@ -201,6 +204,25 @@ impl Claim {
     pub fn matches(&self) -> impl Iterator<Item = &CurveMatch> {
         let tests = self.tests.iter();
         tests.filter_map(|test| test.statistic.curve_match())
+    }
+
+    /// Returns [`Test::shown_group`] for a part of this claim.
+    pub fn shown_group(&self, test: &str, group: &Axes) -> Axes {
+        let test = self.test(test);
+        test.map_or_else(|| group.clone(), |it| it.shown_group(group))
+    }
+}
+
+impl Test {
+    /// Returns the axis values of a part as a reader sees them: a published point's position has its quantity's name.
+    pub fn shown_group(&self, group: &Axes) -> Axes {
+        let x = group.get(POSITION).and_then(Value::as_f64);
+        match self.statistic.curve_match().zip(x) {
+            Some((curve_match, x)) => group
+                .without(&[POSITION.to_owned()])
+                .with(curve_match.published.x.name(), readable(x)),
+            None => group.clone(),
+        }
     }
 }
 

@@ -42,7 +42,11 @@ fn tests<'a>(manifest: &Manifest, claim: &Claim, finding: &'a Finding) -> Vec<Ve
         let name = if part.group.is_empty() {
             "as claimed".to_owned()
         } else {
-            text::axes(manifest, &part.group, str::to_owned)
+            text::axes(
+                manifest,
+                &claim.shown_group(&part.test, &part.group),
+                str::to_owned,
+            )
         };
         let named = NamedPart {
             name,

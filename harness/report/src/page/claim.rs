@@ -57,7 +57,7 @@ pub(crate) fn claim_view(
     shown.sort_by_key(|&part| (all.iter().position(|it| it.test == part.test), &part.group));
     let parts = shown.iter().map(|part| {
         context! {
-            name => text::part_name(manifest, part, escape_literal),
+            name => text::part_name(manifest, claim, part, escape_literal),
             measured => measured_part(manifest, claim, part),
             criterion => text::criterion(part),
             state => text::state(part, claim.test(&part.test).is_some_and(|it| manifest.is_over_rounds(it, size))),
@@ -131,7 +131,7 @@ fn control_view(
             group: part.group.without(&replaced),
             ..part.clone()
         };
-        let name = text::part_name(manifest, &part, escape_literal);
+        let name = text::part_name(manifest, claim, &part, escape_literal);
         format!("{name}: {}", measured_part(manifest, claim, &part))
     });
 

@@ -203,7 +203,7 @@ pub fn deciding_test(manifest: &Manifest, claim: &Claim, finding: &Finding) -> O
     let group = if part.group.is_empty() {
         String::new()
     } else {
-        axes_label(manifest, &part.group) + "; "
+        axes_label(manifest, &test.shown_group(&part.group)) + "; "
     };
     Some(format!("{estimate} ({group}passes if {criterion})"))
 }

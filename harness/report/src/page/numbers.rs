@@ -102,7 +102,7 @@ fn replicates(manifest: &Manifest, claim: &Claim, finding: &Finding, rows: &[Mea
     let panels = leading_parts(manifest, claim, finding)
         .into_iter()
         .map(|part| Panel {
-            title: text::part_name(manifest, part, str::to_owned),
+            title: text::part_name(manifest, claim, part, str::to_owned),
             curves: part_curves(part, &series, rows),
             ..Panel::default()
         });

@@ -226,7 +226,7 @@ pub fn statement(claim: &Claim) -> String {
 }
 
 /// Names a part by its test and group.
-pub(crate) fn part_name(manifest: &Manifest, part: &Part, escape: Escape) -> String {
+pub(crate) fn part_name(manifest: &Manifest, claim: &Claim, part: &Part, escape: Escape) -> String {
     let test = if manifest.quotes_columns() {
         escape(&part.test)
     } else {
@@ -235,7 +235,8 @@ pub(crate) fn part_name(manifest: &Manifest, part: &Part, escape: Escape) -> Str
     if part.group.is_empty() {
         return test;
     }
-    format!("{test}, {}", axes(manifest, &part.group, escape))
+    let group = claim.shown_group(&part.test, &part.group);
+    format!("{test}, {}", axes(manifest, &group, escape))
 }
 
 /// Joins words as in `a, b and c`.

@@ -112,7 +112,11 @@ fn describe_part(
 
     // Name the group if there are several.
     if !part.group.is_empty() && finding.parts.iter().filter(|p| p.test == part.test).count() > 1 {
-        notes.push(text::axes(manifest, &part.group, escape_literal));
+        notes.push(text::axes(
+            manifest,
+            &test.shown_group(&part.group),
+            escape_literal,
+        ));
     }
     if !notes.is_empty() {
         measured.extend([" (", &notes.join("; "), ")"]);

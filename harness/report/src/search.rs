@@ -7,6 +7,7 @@ use std::cmp::Reverse;
 use harness_core::claims::Claim;
 use harness_core::manifest::{Answers, Manifest, Piece, Quantity, Sentence};
 
+use crate::index::counts::is_unread;
 use crate::page::{fill_in_numbers, typeset};
 use crate::results::Results;
 use crate::templates::escape_markdown;
@@ -145,6 +146,7 @@ fn names(manifest: &Manifest) -> Vec<Passage> {
 fn summary(manifest: &Manifest) -> Vec<Passage> {
     let paper = &manifest.paper;
     let mut summary = vec![Passage::new("The paper says", &paper.says)];
+    summary.extend(is_unread(manifest).then(|| Passage::new("Source", "text not read")));
     let intro = Sentence(vec![Piece::Words(paper.intro.clone())]).sentences();
     summary.extend(
         intro

@@ -64,7 +64,7 @@ pub(super) fn has_full_text(manifest: &Manifest) -> bool {
 }
 
 /// Returns whether a paper names its sources, and its own text is not among them.
-pub(super) fn is_unread(manifest: &Manifest) -> bool {
+pub(crate) fn is_unread(manifest: &Manifest) -> bool {
     let paper = &manifest.paper;
     !(paper.is_benchmark || paper.basis.is_empty() || has_full_text(manifest))
 }

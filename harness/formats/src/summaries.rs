@@ -17,6 +17,8 @@ const FIGURE_COLUMNS: [&str; 9] = [
 const X_BAND_COLUMNS: [&str; 2] = ["x_low", "x_high"];
 /// The last column of a figure that is drawn. It is wording, so reading ignores it.
 const X_LABEL_COLUMN: &str = "x_label";
+/// The kind of a drawn figure's published points. They belong to the manifest and are no results, so reading ignores them.
+const PUBLISHED_KIND: &str = "published";
 /// The columns after the axes. The count is not called `n`, which is a common axis name.
 const TABLE_COLUMNS: [&str; 5] = ["metric", "replicates", "median", "low", "high"];
 
@@ -214,13 +216,26 @@ fn spread<'a>(all: impl Iterator<Item = &'a Summary> + Clone) -> [Column; 3] {
     ]
 }
 
-/// Encodes a figure's points as CSV, with the label of its horizontal axis if that is known.
-pub fn write_figure(points: &[FigureRow], x_label: Option<&str>) -> Vec<u8> {
-    let all = || points.iter();
+/// Encodes a figure's points as CSV.
+pub fn write_figure(points: &[FigureRow]) -> Vec<u8> {
+    write_drawn_figure(points, &[], None)
+}
+
+/// Encodes the points of a figure that is drawn, with the published ones and the label of its horizontal axis.
+pub fn write_drawn_figure(
+    points: &[FigureRow],
+    published: &[FigureRow],
+    x_label: Option<&str>,
+) -> Vec<u8> {
+    let all = || points.iter().chain(published);
+    let kinds = points.iter().map(|row| row.kind.name());
     let mut columns = vec![
         column("panel", all().map(|row| row.panel.as_str())),
         column("series", all().map(|row| row.series.as_str())),
-        column("kind", all().map(|row| row.kind.name())),
+        column(
+            "kind",
+            kinds.chain(published.iter().map(|_| PUBLISHED_KIND)),
+        ),
         column("metric", all().map(|row| row.metric.as_str())),
         column("x", all().map(|row| row.x)),
     ];
@@ -267,6 +282,7 @@ pub fn read_figure(path: &Path, bytes: &[u8]) -> Result<Vec<FigureRow>, ReportEr
     let has_x_band = columns.contains(&low);
     rows(path, bytes, &columns)?
         .iter()
+        .filter(|row| !matches!(row.text("kind"), Ok(PUBLISHED_KIND)))
         .map(|row| {
             let kind = match row.text("kind")? {
                 "measured" => FigureKind::Measured,
@@ -350,7 +366,7 @@ mod tests {
         ] {
             let mut rows = vec![row("0", 1.0); 100];
             rows.push(last);
-            let bytes = write_figure(&rows, None);
+            let bytes = write_figure(&rows);
             let text = String::from_utf8_lossy(&bytes);
             assert_eq!(text.lines().nth(1), Some(first_line));
             assert_eq!(read_figure(Path::new("a"), &bytes).expect("valid"), rows);

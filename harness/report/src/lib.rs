@@ -50,7 +50,7 @@ pub use collect::collect;
 pub use command::Command;
 pub use differences::{Compared, Differences, Pair, differences};
 pub use export::{Format, RoCrate, export_as, latex, write_export, write_runs_parquet};
-pub use figure::{LARGEST_SVG, history_chart};
+pub use figure::{LARGEST_SVG, chart_looks, history_chart};
 pub use files::{
     Files, Synced, check_place, is_free_for_page, is_same_file, lock as lock_folder,
     read_if_present, write_atomically,

@@ -63,7 +63,7 @@ impl Report {
         }
 
         for (stem, rows) in &self.figures {
-            let bytes = summaries::write_figure(rows, None);
+            let bytes = summaries::write_figure(rows);
             files.insert(format!("figures/{stem}.csv"), bytes);
         }
         for (stem, table) in &self.tables {

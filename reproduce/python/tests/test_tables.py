@@ -104,6 +104,8 @@ def check_figures(frame, report, ends=("min", "max")):
     for (experiment, figure), rows in groups.items():
         expected = []
         for point in csv_rows(report / f"figures/{experiment}-{figure}.csv"):
+            if point["kind"] == "published":
+                continue
             row = {name: point[name] for name in ["metric", "kind", "x", "median"]}
             row.update(zip(ends, [point["low"], point["high"]]))
             row.update(experiment=experiment, figure=figure, replicates=point["n"])

@@ -3,10 +3,11 @@
 use std::collections::BTreeSet;
 
 use super::layout::{Layout, LegendEntry, PanelFrame, SAMPLE_WIDTH};
-use super::plot::{Curve, Panel, Plot, Weight};
+use super::paint::{DASHED, HOLLOW, THICK, THIN};
+use super::plot::{Curve, MAX_PUBLISHED_MARKERS, Panel, Plot, Weight};
 use super::scale::Tick;
 use super::scene::{LINE_HEIGHT, STRETCH, Scene, Text, line, text_width, wrapped};
-use super::style::{colour, cross, marker, overlay_class};
+use super::style::{colour, cross, marker, overlay_class, published_class};
 use harness_formats::summaries::Summary;
 
 /// The approximate number of markers per curve.
@@ -14,8 +15,8 @@ const MARKERS: usize = 7;
 /// Half the height of the stroke at each end of a horizontal bar.
 const CAP: f64 = 4.0;
 
-/// The style of a published point, through which our line stays visible.
-const HOLLOW: &str = "fill-opacity:.55;stroke-width:1.5";
+/// Half the length of the stroke that stands for a single point of ours. It is wider than a published marker.
+const STROKE: f64 = 8.0;
 
 /// Draws a plot. A positive `distance` thins the curves to their extremes within that many pixels.
 pub(crate) fn scene(plot: &Plot, layout: &Layout, distance: f64) -> Scene {
@@ -171,9 +172,9 @@ fn draw_curves(scene: &mut Scene, plot: &Plot, panel: &Panel, frame: &PanelFrame
         let style = style(curve).unwrap_or(0);
         let pieces = pieces(curve, frame, distance);
         if plot.is_unconnected(curve.series) {
-            draw_points(scene, &pieces.concat(), style);
+            draw_points(scene, plot, &pieces.concat(), style);
         } else {
-            draw_median(scene, &pieces, style, stroke(plot, curve.series));
+            draw_median(scene, plot, &pieces, style, stroke(plot, curve.series));
         }
         let path = divergence_marks(plot, curve, frame, &mut crosses);
         scene.path(format!("cross {}", colour(style)), path);
@@ -203,7 +204,7 @@ fn draw_tolerance(scene: &mut Scene, plot: &Plot, frame: &PanelFrame) {
     }
 }
 
-/// Draws the published points as hollow markers, in front of our curves and in their colours.
+/// Draws the published points in front of our curves and in their colours: as hollow markers, or many as a dashed line.
 fn draw_published(
     scene: &mut Scene,
     plot: &Plot,
@@ -213,33 +214,67 @@ fn draw_published(
 ) {
     for curve in &panel.published {
         let style = curve.series.map(|series| plot.series[series].look);
+        let class = |name: &str| {
+            style.map_or_else(|| name.to_owned(), |it| format!("{name} {}", colour(it)))
+        };
         let points = pieces(curve, frame, distance).concat();
-        let markers = points
-            .iter()
-            .map(|point| marker(style.unwrap_or(0), point.x, point.y));
-        let class = style.map_or_else(|| "open".to_owned(), |it| format!("open {}", colour(it)));
-        scene.styled_path(class, HOLLOW, markers.collect());
+
+        let with_bars: Vec<&Point> = points.iter().filter(|it| it.has_spread()).collect();
+        let every = with_bars.len().div_ceil(MAX_PUBLISHED_MARKERS).max(1);
+        let bars = with_bars.into_iter().step_by(every).map(error_bar);
+        scene.styled_path(class("bar"), THIN, bars.collect());
+
+        if curve.is_dense() {
+            scene.path(
+                published_class(style),
+                line(points.iter().map(|it| (it.x, it.y))),
+            );
+        } else {
+            let markers = points
+                .iter()
+                .map(|it| marker(style.unwrap_or(0), it.x, it.y));
+            scene.styled_path(class("open"), HOLLOW, markers.collect());
+        }
     }
 }
 
-/// Draws a marker at every point, with an error bar where the replicates differ.
-fn draw_points(scene: &mut Scene, points: &[Point], style: usize) {
-    let spread = points.iter().filter(|point| point.low - point.high > 0.3);
-    let bars = spread.map(|point| line([(point.x, point.low), (point.x, point.high)]));
-    scene.path(format!("line {}", colour(style)), bars.collect());
-    draw_markers(scene, points.iter(), style);
+/// Returns the path data of a published point's error bar, with its caps.
+fn error_bar(point: &Point) -> String {
+    let caps = [point.low, point.high].map(|y| line([(point.x - CAP, y), (point.x + CAP, y)]));
+    point.spread() + &caps.concat()
 }
 
-/// Draws a marker at each point, with a horizontal bar where the replicates differ in their cost.
+/// Draws a marker at every point, with an error bar where the replicates differ.
+fn draw_points(scene: &mut Scene, plot: &Plot, points: &[Point], style: usize) {
+    let bars = points
+        .iter()
+        .filter(|it| it.has_spread())
+        .map(Point::spread);
+    let strokes = points
+        .iter()
+        .filter(|_| plot.has_published())
+        .map(Point::stroke);
+    scene.path(
+        format!("line {}", colour(style)),
+        bars.chain(strokes).collect(),
+    );
+    draw_markers(scene, plot, points.iter(), style);
+}
+
+/// Draws a horizontal bar at each point whose replicates differ in their cost, and a marker. A figure with published
+/// points has no markers of ours, which would fill the hollow ones.
 fn draw_markers<'a>(
     scene: &mut Scene,
+    plot: &Plot,
     points: impl Iterator<Item = &'a Point> + Clone,
     style: usize,
 ) {
     let bars = points.clone().map(horizontal_bar).collect();
-    scene.styled_path(format!("bar {}", colour(style)), "stroke-width:1.2", bars);
-    let markers = points.map(|point| marker(style, point.x, point.y));
-    scene.path(format!("mark {}", colour(style)), markers.collect());
+    scene.styled_path(format!("bar {}", colour(style)), THIN, bars);
+    if !plot.has_published() {
+        let markers = points.map(|point| marker(style, point.x, point.y));
+        scene.path(format!("mark {}", colour(style)), markers.collect());
+    }
 }
 
 /// Returns the path data of a point's horizontal bar. An end that the panel cuts off has no cap.
@@ -257,12 +292,13 @@ fn horizontal_bar(point: &Point) -> String {
 }
 
 /// Draws a curve's median and its markers.
-fn draw_median(scene: &mut Scene, pieces: &[Vec<Point>], style: usize, stroke: &str) {
+fn draw_median(scene: &mut Scene, plot: &Plot, pieces: &[Vec<Point>], style: usize, stroke: &str) {
     let mut path = String::new();
     for piece in pieces {
         if let [point] = piece.as_slice() {
             // A single point gets an error bar instead of a band.
-            path.push_str(&line([(point.x, point.low), (point.x, point.high)]));
+            path.push_str(&point.spread());
+            path.extend(plot.has_published().then(|| point.stroke()));
         } else {
             path.push_str(&line(piece.iter().map(|point| (point.x, point.y))));
         }
@@ -273,7 +309,12 @@ fn draw_median(scene: &mut Scene, pieces: &[Vec<Point>], style: usize, stroke: &
     let every = points.len().div_ceil(MARKERS).max(1);
     // Offset the markers of each series, so that coinciding curves stay visible.
     let first = if every > 1 { style % every } else { 0 };
-    draw_markers(scene, points.into_iter().skip(first).step_by(every), style);
+    draw_markers(
+        scene,
+        plot,
+        points.into_iter().skip(first).step_by(every),
+        style,
+    );
 }
 
 /// Returns the crosses that show where a curve diverges. Those of diverged settings are stacked from the top of the
@@ -303,14 +344,14 @@ fn divergence_marks(
     path
 }
 
-/// Returns the CSS declarations of a series' line.
+/// Returns the declarations of a series' line.
 fn stroke(plot: &Plot, series: Option<usize>) -> &'static str {
     let is_dashed = series.is_some_and(|index| plot.dashed.contains(&index));
     match plot.weight(series) {
-        Weight::Normal if is_dashed => "stroke-dasharray:4 3",
-        Weight::Muted => "stroke-width:1.2",
+        Weight::Normal if is_dashed => DASHED,
+        Weight::Muted => THIN,
         Weight::Normal => "",
-        Weight::Emphasised => "stroke-width:3.2",
+        Weight::Emphasised => THICK,
     }
 }
 
@@ -352,6 +393,20 @@ impl Point {
         };
         (frame.x.contains_pixel(point.x) && frame.y.contains_pixel(point.y)).then_some(point)
     }
+
+    fn has_spread(&self) -> bool {
+        (self.low - self.high).abs() > 0.3
+    }
+
+    /// Returns the path data of a vertical line through its band.
+    fn spread(&self) -> String {
+        line([(self.x, self.low), (self.x, self.high)])
+    }
+
+    /// Returns the path data of a short horizontal line, which replaces its marker.
+    fn stroke(&self) -> String {
+        line([(self.x - STROKE, self.y), (self.x + STROKE, self.y)])
+    }
 }
 
 /// Splits a curve at the values that the panel cannot show. A measured value is omitted only if the scale cannot
@@ -392,10 +447,7 @@ fn thinned(points: Vec<Point>, distance: f64) -> Vec<Point> {
 
 /// Returns the path data of a band.
 fn band(piece: &[Point]) -> String {
-    let wide = piece
-        .iter()
-        .any(|point| (point.low - point.high).abs() > 0.3);
-    if piece.len() < 2 || !wide {
+    if piece.len() < 2 || !piece.iter().any(Point::has_spread) {
         return String::new();
     }
     let upper = piece.iter().map(|point| (point.x, point.high));
@@ -412,13 +464,23 @@ fn draw_sample(scene: &mut Scene, plot: &Plot, entry: LegendEntry, left: f64, y:
         LegendEntry::Series(series) => {
             let style = plot.series[series].look;
             let stroke = stroke(plot, Some(series));
-            if !plot.is_unconnected(Some(series)) {
+            if plot.has_published() || !plot.is_unconnected(Some(series)) {
                 scene.styled_path(format!("line {}", colour(style)), stroke, piece);
             }
-            scene.path(format!("mark {}", colour(style)), marker(style, middle, y));
+            if !plot.has_published() {
+                scene.path(format!("mark {}", colour(style)), marker(style, middle, y));
+            }
         }
         LegendEntry::Overlay(overlay) => scene.path(overlay_class(overlay, None), piece),
-        LegendEntry::Published => scene.styled_path("open", HOLLOW, marker(0, middle, y)),
+        LegendEntry::Published => {
+            let [has_markers, has_lines] = plot.published_forms();
+            if has_lines {
+                scene.path(published_class(None), piece);
+            }
+            if has_markers {
+                scene.styled_path("open", HOLLOW, marker(0, middle, y));
+            }
+        }
         LegendEntry::Ended => scene.path("cross", cross(middle, y)),
     }
 }

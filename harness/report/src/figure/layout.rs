@@ -70,7 +70,7 @@ pub(crate) enum LegendEntry {
     Series(usize),
     /// An overlay, by index.
     Overlay(usize),
-    /// The hollow marker of the paper's own points.
+    /// The hollow marker or the dashed line of the paper's own points.
     Published,
     /// The cross that marks where runs ended.
     Ended,

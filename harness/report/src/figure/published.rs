@@ -6,7 +6,8 @@ use harness_core::claims::{Finding, Test};
 use harness_core::manifest::FigureX;
 use harness_core::manifest::{Figure, Manifest, POSITION, PublishedCurve, PublishedPoint};
 use harness_core::{Axes, Value};
-use harness_formats::summaries::Summary;
+use harness_formats::axes_text::{encode, encode_value};
+use harness_formats::summaries::{FigureKind, FigureRow, Summary};
 
 use super::label_in;
 use super::plot::{Curve, Panel, Plot, Series};
@@ -42,7 +43,7 @@ impl Plot {
 
         let mut shown = BTreeSet::new();
         for panel in &mut self.panels {
-            let mut curves: BTreeMap<Option<usize>, Curve> = BTreeMap::new();
+            let mut curves: BTreeMap<(Option<usize>, &Axes), Curve> = BTreeMap::new();
             for (index, point) in selected.iter().enumerate().filter(|(_, it)| is_visible(it)) {
                 let is_of_point = |series: &usize| {
                     let axes = self.series[*series].axes.overlaid(&panel.axes);
@@ -56,16 +57,23 @@ impl Plot {
                     [only] => Some(only),
                     _ => None,
                 };
-                let points = &mut curves.entry(series).or_default().points;
-                points.push((point.x, Summary::of_one(point.y)));
+                let curve = curves.entry((series, &point.series)).or_default();
+                curve.points.push((point.x, with_error_bar(point)));
                 shown.insert(index);
             }
             let curves = curves.into_iter();
             panel.published = curves
-                .map(|(series, curve)| Curve { series, ..curve })
+                .map(|((series, _), curve)| Curve { series, ..curve })
                 .collect();
         }
         self.hidden_published = selected.len() - shown.len();
+        self.published_rows = selected.iter().map(|it| row(it, figure)).collect();
+    }
+
+    /// Returns whether some published points are drawn as markers, and whether some are drawn as dashed lines.
+    pub(crate) fn published_forms(&self) -> [bool; 2] {
+        let curves = || self.panels.iter().flat_map(|panel| &panel.published);
+        [false, true].map(|is_dense| curves().any(|curve| curve.is_dense() == is_dense))
     }
 
     /// Returns whether any panel has published points.
@@ -127,6 +135,28 @@ impl Plot {
             ..Self::default()
         };
         plot.shows_something().then_some(plot)
+    }
+}
+
+fn with_error_bar(point: &PublishedPoint) -> Summary {
+    Summary {
+        low: point.y - point.error,
+        high: point.y + point.error,
+        ..Summary::of_one(point.y)
+    }
+}
+
+/// Returns a published point as a row of a figure's CSV file.
+fn row(point: &PublishedPoint, figure: &Figure) -> FigureRow {
+    let panel = figure.panels.as_ref().and_then(|it| point.series.get(it));
+    FigureRow {
+        panel: panel.map(encode_value).unwrap_or_default(),
+        series: encode(&point.series.without(figure.panels.as_slice())),
+        kind: FigureKind::Measured,
+        metric: figure.y.clone(),
+        x: point.x,
+        x_band: None,
+        y: with_error_bar(point),
     }
 }
 

@@ -111,6 +111,7 @@ fn vertical_extent(plot: &Plot, panel: &Panel) -> Option<Range> {
     });
     let band_ends = panel
         .measured()
+        .chain(&panel.published)
         .flat_map(|curve| &curve.points)
         .flat_map(|(x, y)| [y.low, y.high].map(|end| y_coordinate(plot, *x, end)));
     let bands = extent(band_ends.flatten()).map(clamped);

@@ -60,9 +60,12 @@ impl Scale {
         (a.min(b) - 0.5..=a.max(b) + 0.5).contains(&pixel)
     }
 
-    /// Returns the ticks, of which at most about `max_labels` have labels.
+    /// Returns the ticks, of which at least two and at most about `max_labels` have labels.
     pub fn ticks(&self, max_labels: usize) -> Vec<Tick> {
-        let max_labels = max_labels.max(2);
+        with_two_labels(max_labels, |count| self.round_ticks(count))
+    }
+
+    fn round_ticks(&self, max_labels: usize) -> Vec<Tick> {
         let mut ticks = if self.log {
             self.log_ticks(max_labels)
         } else {
@@ -84,13 +87,15 @@ impl Scale {
             let min_distance = pair[0].width().midpoint(pair[1].width()) + LABEL_GAP;
             (pair[1].pixel - pair[0].pixel).abs() >= min_distance
         });
-        if !given.is_empty() && are_apart {
+        if given.len() >= 2 && are_apart {
             return given;
         }
 
-        let mut ticks = self.ticks(max_labels);
-        thin_labels(ticks.iter_mut());
-        ticks
+        with_two_labels(max_labels, |count| {
+            let mut ticks = self.round_ticks(count);
+            thin_labels(ticks.iter_mut());
+            ticks
+        })
     }
 
     /// Returns a tick for each name, at 0, 1, and so on. The last one always keeps its label.
@@ -175,6 +180,14 @@ impl Scale {
         let pixel = self.pixel_of(value)?;
         Some(Tick { pixel, label })
     }
+}
+
+/// Returns the sparsest ticks, from `max_labels` on, that have the two labels which a reader needs to see the scale.
+fn with_two_labels(max_labels: usize, ticks: impl Fn(usize) -> Vec<Tick>) -> Vec<Tick> {
+    let first = max_labels.max(2);
+    let has_two = |ticks: &Vec<Tick>| ticks.iter().filter(|it| it.label.is_some()).count() >= 2;
+    let found = (first..=first + 20).map(&ticks).find(has_two);
+    found.unwrap_or_else(|| ticks(first))
 }
 
 /// Removes each label that would touch the previous one.
@@ -342,6 +355,23 @@ mod tests {
         assert_eq!(labels(true, (-0.5, 0.5), 6), ["0.5", "1", "2"]);
         assert_eq!(labels(true, (-2.9, -1.8), 6), ["0.002", "0.005", "0.01"]);
         assert_eq!(labels(true, (0.0, 0.2), 4), ["1.0", "1.2", "1.4"]);
+    }
+
+    #[test]
+    fn every_axis_has_two_labels() {
+        let ranges = (-9..9).flat_map(|start| (1..60).map(move |tenths| (start, tenths)));
+        for ((start, tenths), log) in ranges.flat_map(|it| [(it, false), (it, true)]) {
+            let low = 0.37 * f64::from(start);
+            let scale = Scale {
+                log,
+                range: (low, low + 0.1 * f64::from(tenths)),
+                pixels: (0.0, 150.0),
+            };
+            for ticks in [scale.ticks(2), scale.ticks_or(&[1.0], 2)] {
+                let labels = ticks.iter().filter(|tick| tick.label.is_some());
+                assert!(labels.count() >= 2, "{scale:?}");
+            }
+        }
     }
 
     #[test]

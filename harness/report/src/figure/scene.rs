@@ -4,6 +4,7 @@ use std::fmt::{Display, Write as _};
 
 use minijinja::context;
 
+use super::paint;
 use crate::templates::{self, xml};
 use harness_formats::error::ReportError;
 
@@ -116,20 +117,22 @@ pub fn line(points: impl IntoIterator<Item = (f64, f64)>) -> String {
 }
 
 impl Scene {
-    /// Adds a path on top, unless its data are empty. `class` names one or more classes of the template's style
-    /// sheet.
+    /// Adds a path on top, unless its data are empty. `class` names a kind of mark, and perhaps its colour and dashes.
     pub fn path(&mut self, class: impl Display, d: String) {
-        if !d.is_empty() {
-            let begin = format!("<path class=\"{class}\" d=\"");
-            self.marks.extend([begin, d, "\"/>\n".to_owned()]);
-        }
+        self.styled_path(class, "", d);
     }
 
-    /// Like [`Self::path`], with CSS declarations that override the classes; they may be empty.
+    /// Like [`Self::path`], with declarations such as `stroke-width:3` that override the classes; they may be empty.
     pub fn styled_path(&mut self, class: impl Display, style: &str, d: String) {
-        match style {
-            "" => self.path(class, d),
-            _ => self.path(format_args!("{class}\" style=\"{style}"), d),
+        if !d.is_empty() {
+            let class = class.to_string();
+            let end = paint::attributes(&class, style) + "/>\n";
+            self.marks.extend([
+                format!("<path class=\"{class}\" d=\""),
+                d,
+                "\"".to_owned(),
+                end,
+            ]);
         }
     }
 
@@ -182,6 +185,9 @@ impl Scene {
             title => &self.title,
             description => &self.description,
             marks => &self.marks,
+            ink => paint::INK[0],
+            page => paint::PAGE[0],
+            dark_theme => paint::dark_theme(),
         };
         templates::render("figure.svg", values)
     }

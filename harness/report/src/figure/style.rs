@@ -2,14 +2,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use super::paint::{COLOURS, DASHES};
 use super::scene::round_to_tenth;
 
-/// The colours of the style sheet: Okabe and Ito (2008), in an order of decreasing contrast.
-const COLOURS: usize = 8;
 /// For each colour, the one that it is most easily confused with; itself if there is none.
 const CONFUSABLE: [usize; COLOURS] = [5, 4, 2, 3, 1, 0, 4, 7];
-/// The number of dash patterns in the style sheet.
-const DASHES: usize = 4;
 
 /// The outline of a plus sign.
 const PLUS: [(f64, f64); 12] = [
@@ -98,8 +95,16 @@ pub(crate) fn colour(style: usize) -> String {
 /// Returns the CSS classes of a prediction or bound, from its index and the style of its series:
 /// `law` for the line, `kN` for its dashes and `dN` for its colour.
 pub(crate) fn overlay_class(overlay: usize, style: Option<usize>) -> String {
-    let shade = style.map_or_else(String::new, |style| format!(" d{}", style % COLOURS));
-    format!("law k{}{shade}", overlay % DASHES)
+    format!("law k{}{}", overlay % DASHES.len(), shade(style))
+}
+
+/// Returns the CSS classes of a published curve's dashed line. Its shade stands out where it lies on our curve.
+pub(super) fn published_class(style: Option<usize>) -> String {
+    format!("theirs{}", shade(style))
+}
+
+fn shade(style: Option<usize>) -> String {
+    style.map_or_else(String::new, |style| format!(" d{}", style % COLOURS))
 }
 
 /// Returns a closed outline around a point.

@@ -164,7 +164,7 @@ fn two_options_of_a_method_share_its_colour() {
     let colours: std::collections::BTreeSet<&str> = lines.map(|line| &line[..2]).collect();
     assert_eq!(colours.len(), 2, "{svg}");
     // Two series are dashed, in the panel and beside their names.
-    assert_eq!(svg.matches("style=\"stroke-dasharray").count(), 4, "{svg}");
+    assert_eq!(svg.matches("stroke-dasharray=\"4 3\"").count(), 4, "{svg}");
 }
 
 #[test]

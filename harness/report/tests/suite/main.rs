@@ -13,6 +13,7 @@ mod files;
 mod pages;
 mod parquet;
 mod properties;
+mod published_points;
 mod stability;
 mod statements;
 mod sweeps;

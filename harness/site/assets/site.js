@@ -1,7 +1,7 @@
-// Search and filters for papers and claims, and interactive charts of each figure's data.
+// Search and filters for papers, claims and figures, and interactive charts of each figure's data.
 "use strict";
 
-// ---- The papers and the list of all claims
+// ---- The papers, the list of all claims and the page of all figures
 
 /** Splits text into normalised words. This and the next two functions mirror harness/report/src/search.rs. */
 function words(text, replacements) {
@@ -143,37 +143,86 @@ function filterClaims(form, list) {
   });
 }
 
+/** Filters the page of repeated figures. Each has a heading of level 3, below the heading of its result. */
+function filterFigures(form) {
+  const figures = [];
+  let result;
+  for (let element = form.nextElementSibling; element; element = element.nextElementSibling) {
+    if (element.localName === "h2") result = element;
+    else if (element.localName === "h3") figures.push({ result, elements: [element] });
+    else if (figures.at(-1)?.result === result) figures.at(-1).elements.push(element);
+  }
+  for (const figure of figures) {
+    const texts = [figure.result, ...figure.elements].filter(element => element.matches("h2, h3, p"));
+    figure.text = texts.map(element => element.textContent).join(" ");
+  }
+
+  watch(form, (_, query) => {
+    const found = figures.filter(({ text }) => query.matches(terms(words(text, query.replacements))));
+    for (const figure of figures) {
+      for (const element of figure.elements) element.hidden = !found.includes(figure);
+      figure.result.hidden = !found.some(other => other.result === figure.result);
+    }
+    form.querySelector(".count").textContent = `${found.length} of ${figures.length} figures.`;
+  });
+  // Showing the form has moved the page.
+  document.getElementById(location.hash.slice(1))?.scrollIntoView();
+}
+
 // ---- Interactive charts
 
-const FONT = "14px Helvetica,Arial,sans-serif";
+/** The colours, markers and dashes of the static figures. The site's builder inserts them. */
+const LOOKS = CHART_LOOKS;
+const FONT_FAMILY = "Helvetica,Arial,sans-serif";
+const FONT_SIZE = 14;
 const LINE_HEIGHT = 16;
 const LABEL_GAP = 10;
-const STYLE = `.chart{font:${FONT};color:#1f2328}.chart text{fill:currentColor}
-.c0{color:#0072b2}.c1{color:#c04a00}.c2{color:#007d5b}.c3{color:#b04a8c}.c4{color:#9a6b00}.c5{color:#2b7fb8}.c6{color:#857500}.c7{color:#444}
-.chart .grid{stroke:#8884;fill:none}.chart .curve{fill:none;stroke:currentColor;stroke-width:2}
-.chart .law{stroke-dasharray:6 4;stroke-width:1.6}.chart .spread{fill:currentColor;fill-opacity:.15}
-.chart .other{opacity:.5}.chart .other .spread{display:none}.chart .here{fill:none;stroke:currentColor;stroke-width:2}
-@media screen and (prefers-color-scheme:dark){.chart{color:#e6edf3}.c0{color:#4ba6e8}.c1{color:#ff8a3d}.c2{color:#22c498}
-.c3{color:#e08fc0}.c4{color:#f0b429}.c5{color:#9bd3ff}.c6{color:#cdbb2f}.c7{color:#bbb}}`;
-const MARKERS = [
-  "M-3.5 0a3.5 3.5 0 1 0 7 0a3.5 3.5 0 1 0-7 0Z", "M-3.2-3.2h6.4v6.4h-6.4Z", "M0-4.4L4 2.8h-8Z",
-  "M0-4.5L4.5 0L0 4.5L-4.5 0Z", "M0 4.4L4-2.8h-8Z", "M-1.5-4.5h3v3h3v3h-3v3h-3v-3h-3v-3h3Z",
-  "M-4.3-2.2L-2.2-4.3L0-2.1L2.2-4.3L4.3-2.2L2.1 0L4.3 2.2L2.2 4.3L0 2.1L-2.2 4.3L-4.3 2.2L-2.1 0Z",
-  "M0-4.4L4.2-1.3L2.6 3.6h-5.2L-4.2-1.3Z",
-];
-const marker = look => MARKERS[(look + Math.floor(look / 8)) % 8];
 const PUBLISHED = "published";
-const HOLLOW = 'fill="none" stroke="currentColor" stroke-width="1.5"';
-const short = value => String(Number(value.toPrecision(4))).replace("-", "−");
+/** The name of a figure's only series, beside published points. */
+const OURS = "ours";
+const marker = look => LOOKS.markers[(look ?? 0) % LOOKS.markers.length];
 const escaped = text => text.replace(/[&<>"]/g, sign => `&#${sign.charCodeAt(0)};`);
 
-/** Returns round tick values between two axis limits. */
+/** Returns a path of a kind of mark, in the colour of a style. Dashed lines take a shade of it. `at` moves the path. */
+function path(kind, look, d, at) {
+  const [letter, colours] = /^(law|theirs)/.test(kind) ? ["d", LOOKS.shades] : ["c", LOOKS.colours];
+  const index = look % colours.length;
+  const paint = look === null ? LOOKS.marks[kind] : LOOKS.marks[kind].replace(LOOKS.ink, colours[index]);
+  return `<path class="${kind}${look === null ? "" : ` ${letter}${index}`}"${paint}${at ? ` transform="translate(${at})"` : ""} d="${d}"/>`;
+}
+
+/** Returns the kind of mark of a series' line, or of an overlay's. */
+function lineKind({ emphasised, dashed }, series, overlay) {
+  if (overlay !== null) return `law k${overlay % LOOKS.dashes}`;
+  if (emphasised) return emphasised.includes(series) ? "line emphasised" : "line muted";
+  return dashed?.includes(series) ? "line dashed" : "line";
+}
+
+const hasPublished = plot => plot.panels.some(panel => panel.published);
+const isDense = curve => curve.points.length > LOOKS.maxPublishedMarkers;
+const needsExponent = value => value !== 0 && (Math.abs(value) < 0.99e-4 || Math.abs(value) >= 1e6);
+
+/** Formats a number with at most this many significant digits, as 0.002 or as 2×10⁻³. */
+function formatted(value, digits, isScientific) {
+  const rounded = Number(value.toPrecision(digits));
+  if (!isScientific || rounded === 0) return String(rounded).replace("-", "−");
+  const [mantissa, exponent] = rounded.toExponential().replace("+", "").split("e");
+  const superscript = [...exponent].map(sign => "⁰¹²³⁴⁵⁶⁷⁸⁹"[sign] ?? "⁻").join("");
+  return `${mantissa === "1" ? "" : `${mantissa.replace("-", "−")}×`}10${superscript}`;
+}
+
+const short = value => formatted(value, 4, needsExponent(value));
+
+/** Returns the function that labels these ticks, which all get the same notation. */
+const tickLabel = values => value => formatted(value, 12, values.some(needsExponent));
+
+/** Returns at least two round tick values between two axis limits. */
 function ticks([low, high], log) {
-  if (log && high / low > 4) {
-    const decades = Math.log10(high / low);
+  const decades = Math.log10(high) - Math.log10(low);
+  if (log && decades > 0.75) {
     const factors = decades < 2 ? [1, 2, 5] : [1];
     const step = Math.max(1, Math.round(decades / 6));
-    const first = Math.floor(Math.log10(low));
+    const first = Math.floor(Math.log10(low) / step) * step;
     return Array.from({ length: Math.ceil(decades / step) + 2 }, (_, index) => 10 ** (first + index * step))
       .flatMap(power => factors.map(factor => factor * power))
       .filter(value => value >= low && value <= high);
@@ -195,7 +244,7 @@ function range(values, log) {
   return log ? [low / free, high * free] : [low - free, high + free];
 }
 
-const ruler = Object.assign(document.createElement("canvas").getContext("2d"), { font: FONT });
+const ruler = Object.assign(document.createElement("canvas").getContext("2d"), { font: `${FONT_SIZE}px ${FONT_FAMILY}` });
 
 /** Returns the width of the widest of these labels. */
 const widest = labels => Math.ceil(Math.max(0, ...labels.map(label => ruler.measureText(label).width)));
@@ -222,91 +271,141 @@ function wrapped(label, width) {
 
 let drawings = 0;
 
-/** Draws the selected series. Returns the SVG text, and the position and label of each point. */
-function draw(layers, chosen, width) {
-  const { is_scattered: scattered, x_label, y_label, x_names } = layers[0].plot;
-  const xText = value => x_names ? x_names[value] : short(value);
+/** Returns the curves that the reader has chosen, with the points that the scales can show. */
+function chosenCurves(layers, chosen) {
+  const own = layers[0].plot;
+  const seriesName = (plot, series) => plot.series[series].name || (hasPublished(own) ? OURS : "");
+  // Hiding a series hides its published points too, unless the reader wants to see only those.
+  const hasOurs = own.series.some((_, series) => !chosen.without.has(seriesName(own, series)));
+
   const curves = layers.flatMap(({ plot, size }, layer) => {
     const panel = plot.panels.find(panel => panel.title === chosen.panel) ?? (plot.panels.length === 1 ? plot.panels[0] : { curves: [] });
     // Both sizes have the same published points.
     const published = layer ? [] : panel.published ?? [];
-    return [...panel.curves, ...published].map(({ series, overlay, points }, index) => ({
-      layer, overlay,
-      isPublished: index >= panel.curves.length,
-      isPoints: index >= panel.curves.length || overlay === null && (scattered || plot.unconnected?.includes(series)),
-      look: series === null ? null : plot.series[series].look,
-      names: [series === null ? null : plot.series[series].name, overlay === null ? null : plot.overlays[overlay]].filter(name => name !== null),
-      size: layers.length > 1 ? `, size ${size}` : "",
-      points: points.filter(([x, y]) => x !== null && y !== null && (!chosen.xLog || x > 0) && (!chosen.yLog || y > 0)),
-    }));
-  }).filter(curve => curve.names.every(name => !chosen.without.has(name)) && !(curve.isPublished && chosen.without.has(PUBLISHED)));
+    return [...panel.curves, ...published].flatMap((curve, index) => {
+      const { series, overlay } = curve;
+      const isPublished = index >= panel.curves.length;
+      const names = [...series === null ? [] : [seriesName(plot, series)], ...overlay === null ? [] : [plot.overlays[overlay]]];
+      const switches = isPublished ? [PUBLISHED, ...hasOurs ? names : []] : names;
+      return switches.some(name => chosen.without.has(name)) ? [] : {
+        layer, overlay, isPublished,
+        isPoints: isPublished ? !isDense(curve) : overlay === null && (own.is_scattered || plot.unconnected?.includes(series)),
+        kind: isPublished ? "theirs" : lineKind(plot, series, overlay),
+        look: series === null ? null : plot.series[series].look,
+        name: isPublished ? [...names.filter(name => name !== OURS), PUBLISHED].join(", ") : names[0] + (layers.length > 1 ? `, size ${size}` : ""),
+        points: curve.points.filter(([x, y]) => x !== null && y !== null && (!chosen.xLog || x > 0) && (!chosen.yLog || y > 0)),
+      };
+    });
+  });
+  return curves.filter(curve => curve.points.length);
+}
 
-  const counted = curves.filter(curve => curve.overlay === null || scattered);
+/** Draws the error bars and the markers or the dashed line of published points. `x` and `y` convert values to pixels. */
+function drawPublished({ points, isPoints, look }, x, y) {
+  const withBars = points.filter(point => point.length > 2);
+  const every = Math.ceil(withBars.length / LOOKS.maxPublishedMarkers);
+  const bars = withBars.filter((_, index) => index % every === 0).map(([position, , low, high]) =>
+    path("bar thin", look, `M${x(position)} ${y(low)}h4h-8h4V${y(high)}h4h-8`));
+  const places = points.map(([position, value]) => `${x(position)} ${y(value)}`);
+  const marks = isPoints ? places.map(at => path("open published", look, marker(look), at)) : [path("theirs", look, `M${places.join("L")}`)];
+  return [...bars, ...marks].join("");
+}
+
+/** Draws one of our curves. Beside published points it has no markers, which would fill the hollow ones. */
+function drawOurs({ points, isPoints, overlay, kind, look, layer }, x, y, hasMarkers) {
+  const place = (position, value) => `${x(position)} ${y(value)}`;
+  const line = isPoints ? "" : path(kind, look, `M${points.map(point => place(...point)).join("L")}`);
+  if (overlay !== null) return line;
+
+  const band = points.filter(point => point.length > 2 && point[2] !== null && point[3] !== null);
+  const edge = [...band.map(([position, , low]) => place(position, low)), ...band.reverse().map(([position, , , high]) => place(position, high))];
+  const parts = [band.length > 1 && !isPoints && !layer ? path("band", look, `M${edge.join("L")}Z`) : "", line];
+  let last = -Infinity;
+  for (const point of points) {
+    if (!isPoints && Math.abs(x(point[0]) - last) < 14) continue;
+    last = x(point[0]);
+    if (hasMarkers) parts.push(path("mark", look, marker(look), place(...point)));
+    else if (isPoints || points.length === 1) parts.push(path(kind, look, "M-8 0H8", place(...point)));
+  }
+  return parts.join("");
+}
+
+/** Draws the selected series. Returns the SVG text, which is empty if there are none, and the position and label of each point. */
+function draw(layers, chosen, width) {
+  const { is_scattered: scattered, x_label, y_label, x_names } = layers[0].plot;
+  const curves = chosenCurves(layers, chosen);
+  if (curves.length === 0) return { svg: "", dots: [] };
+
+  // A loose bound must not flatten the curves.
+  const measured = curves.filter(curve => curve.overlay === null || scattered);
+  const counted = measured.length ? measured : curves;
   const xs = range(counted.flatMap(curve => curve.points.map(([x]) => x)), chosen.xLog);
-  const ys = range(counted.flatMap(curve => curve.points.map(([, y]) => y)), chosen.yLog);
+  const ys = range(counted.flatMap(curve => curve.points.flatMap(point => point.slice(1, curve.isPublished ? 4 : 2))), chosen.yLog);
 
   // The margins leave room for the labels.
   const [xTicks, yTicks] = [ticks(xs, chosen.xLog), ticks(ys, chosen.yLog)];
-  const left = Math.max(48, widest(yTicks.map(short)) + 8);
-  const right = width - Math.max(12, widest(x_names?.slice(-1) ?? xTicks.map(short)) / 2);
+  const [xText, yText] = [x_names ? value => x_names[value] : tickLabel(xTicks), tickLabel(yTicks)];
+  const left = Math.max(48, widest(yTicks.map(yText)) + 8);
+  const right = width - Math.max(12, widest(x_names?.slice(-1) ?? xTicks.map(xText)) / 2);
   const [xLines, yLines] = [x_label, y_label].map(label => wrapped(label, right - left));
   const top = 10 + LINE_HEIGHT * yLines.length;
   const bottom = top + Math.min(348, Math.max(208, width * 0.6 - 72));
   const height = bottom + 30 + LINE_HEIGHT * xLines.length;
   const scale = ([low, high], log, from, to) => {
     const at = log ? Math.log : value => value;
-    return value => from + (to - from) * (at(value) - at(low)) / (at(high) - at(low));
+    // The end of a band or a bar that a logarithmic axis cannot show lies beyond the frame.
+    return value => log && value <= 0 ? from + 10 : Number((from + (to - from) * (at(value) - at(low)) / (at(high) - at(low))).toFixed(1));
   };
   const [x, y] = [scale(xs, chosen.xLog, left, right), scale(ys, chosen.yLog, bottom, top)];
-  const coordinates = (horizontal, vertical) => `${x(horizontal).toFixed(1)} ${y(vertical).toFixed(1)}`;
 
-  const dots = [];
   const parts = [];
   const named = x_names?.map((_, index) => index).filter(index => index >= xs[0]);
   for (const value of thinned(named ?? xTicks, x, xText)) {
-    parts.push(`<path class="grid" d="M${x(value).toFixed(1)} ${top}V${bottom}"/><text x="${x(value).toFixed(1)}" y="${bottom + 18}" text-anchor="middle">${escaped(xText(value))}</text>`);
+    parts.push(path("grid", null, `M${x(value)} ${top}V${bottom}`), `<text x="${x(value)}" y="${bottom + 18}" text-anchor="middle">${escaped(xText(value))}</text>`);
   }
   for (const value of yTicks) {
-    parts.push(`<path class="grid" d="M${left} ${y(value).toFixed(1)}H${right}"/><text x="${left - 6}" y="${(y(value) + 5).toFixed(1)}" text-anchor="end">${short(value)}</text>`);
+    parts.push(path("grid", null, `M${left} ${y(value)}H${right}`), `<text x="${left - 6}" y="${y(value) + 5}" text-anchor="end">${yText(value)}</text>`);
   }
   parts.push(...yLines.map((line, index) => `<text x="${left}" y="${14 + LINE_HEIGHT * index}">${escaped(line)}</text>`));
   parts.push(...xLines.map((line, index) => `<text x="${(left + right) / 2}" y="${bottom + 40 + LINE_HEIGHT * index}" text-anchor="middle">${escaped(line)}</text>`));
   parts.push(`<clipPath id="chartFrame${++drawings}"><path d="M${left} ${top - 5}H${right + 5}V${bottom + 5}H${left}Z"/></clipPath><g clip-path="url(#chartFrame${drawings})">`);
-  for (const curve of curves) {
-    const line = curve.points.map(([x, y]) => coordinates(x, y)).join("L");
-    const colour = curve.look === null ? "" : ` c${curve.look % 8}`;
-    parts.push(`<g class="${curve.layer ? "other" : "own"}${colour}">`);
-    if (line && !curve.isPoints) parts.push(`<path class="curve${curve.overlay === null ? "" : " law"}" d="M${line}"/>`);
-    if (curve.overlay === null) {
-      const band = curve.points.filter(point => point.length > 2 && point[2] !== null && point[3] !== null && (!chosen.yLog || point[2] > 0));
-      if (band.length > 1 && !curve.isPoints) {
-        const edge = [...band.map(([x, , low]) => coordinates(x, low)), ...band.reverse().map(([x, , , high]) => coordinates(x, high))];
-        parts.push(`<path class="spread" d="M${edge.join("L")}Z"/>`);
-      }
-      let last = -Infinity;
-      for (const [horizontal, vertical, low, high] of curve.points) {
-        const at = { x: x(horizontal), y: y(vertical), name: curve.isPublished ? [...curve.names.filter(Boolean), PUBLISHED].join(", ") : curve.names[0] + curve.size };
-        const spread = low === undefined ? "" : ` (${low === null ? "…" : short(low)} to ${high === null ? "…" : short(high)})`;
-        at.words = `${at.name || "value"}: ${short(vertical)}${spread} at ${x_label} ${xText(horizontal)}`;
-        dots.push(at);
-        if (!curve.isPoints && Math.abs(at.x - last) < 14) continue;
-        last = at.x;
-        parts.push(`<path ${curve.isPublished ? HOLLOW : 'fill="currentColor"'} transform="translate(${at.x.toFixed(1)} ${at.y.toFixed(1)})" d="${marker(curve.look)}"/>`);
-      }
-    }
-    parts.push("</g>");
+  for (const curve of [...curves].sort((a, b) => a.isPublished - b.isPublished)) {
+    const marks = curve.isPublished ? drawPublished(curve, x, y) : drawOurs(curve, x, y, !hasPublished(layers[0].plot));
+    parts.push(`<g${curve.layer ? ' opacity=".5"' : ""}>${marks}</g>`);
   }
+
+  const dots = curves.filter(curve => curve.overlay === null).flatMap(({ name, points }) => points.map(([position, value, low, high]) => {
+    const spread = low === undefined ? "" : ` (${low === null ? "…" : short(low)} to ${high === null ? "…" : short(high)})`;
+    return { x: x(position), y: y(value), name, words: `${name || "value"}: ${short(value)}${spread} at ${x_label} ${x_names?.[position] ?? short(position)}` };
+  }));
   const title = `${layers[0].plot.title}${chosen.panel ? `, ${chosen.panel}` : ""}`;
-  const svg = `<svg xmlns="http://www.w3.org/2000/svg" class="chart" width="${width}" height="${height}" viewBox="0 0 ${width} ${height}" role="img" aria-label="${escaped(title)}" tabindex="0"><style>${STYLE}</style>${parts.join("")}</g><circle class="here" r="8" cx="-20"/></svg>`;
+  const svg = `<svg xmlns="http://www.w3.org/2000/svg" class="chart" width="${width}" height="${height}" viewBox="0 0 ${width} ${height}" role="img" aria-label="${escaped(title)}" tabindex="0" font-family="${FONT_FAMILY}" font-size="${FONT_SIZE}" fill="${LOOKS.ink}"><style>${LOOKS.darkTheme}</style>${parts.join("")}</g><circle class="here" r="8" cx="-20" fill="none" stroke="currentColor" stroke-width="2"/></svg>`;
   return { svg, dots };
 }
 
-/** Returns the text of a chart with a legend below it. Each entry has a `name` and a `sample` of 16 × 16 pixels. */
+/** Returns the entries of a plot's legend. Each has a `name`, and a `sample` of 24 × 16 pixels. */
+function legend(plot) {
+  const line = (kind, look) => path(kind, look, "M0 8H24");
+  const published = plot.panels.flatMap(panel => panel.published ?? []);
+  const series = plot.series.map(({ name, look }, index) => {
+    const isPoints = plot.is_scattered || plot.unconnected?.includes(index);
+    const stroke = line(lineKind(plot, index, null), look);
+    return published.length ? { name: name || OURS, sample: stroke } : { name, sample: (isPoints ? "" : stroke) + path("mark", look, marker(look), "12 8") };
+  });
+  const theirs = (published.some(isDense) ? line("theirs", null) : "") + (published.every(isDense) ? "" : path("open published", null, marker(0), "12 8"));
+  return [
+    ...series.filter(({ name }) => name),
+    ...plot.overlays.map((name, index) => ({ name, sample: line(lineKind(plot, null, index), null) })),
+    ...published.length ? [{ name: PUBLISHED, sample: theirs }] : [],
+  ];
+}
+
+/** Returns the text of a chart with these entries of its legend below it. */
 function withLegend(chart, entries) {
   const copy = chart.cloneNode(true);
   const [width, top] = [chart.width.baseVal.value, chart.height.baseVal.value + 4];
   const rows = entries.map(({ name, sample }, index) =>
-    `<g class="legend" transform="translate(8 ${top + 20 * index})">${sample}<text x="22" y="13">${escaped(name)}</text></g>`);
+    `<g class="legend" transform="translate(8 ${top + 20 * index})">${sample}<text x="30" y="13">${escaped(name)}</text></g>`);
   copy.insertAdjacentHTML("beforeend", rows.join(""));
   copy.querySelector(".here").remove();
   const height = top + 20 * entries.length;
@@ -321,22 +420,21 @@ function explore(details) {
   const own = sizes[0].plot;
   let layers = sizes.slice(0, 1);
   const chosen = { panel: own.panels[0].title, xLog: own.x_log, yLog: own.y_log, without: new Set() };
-  const names = [
-    ...own.series.filter(series => series.name).map(({ name, look }) => ({ name, sample: `<path class="c${look % 8}" fill="currentColor" transform="translate(8 8)" d="${marker(look)}"/>` })),
-    ...own.overlays.map(name => ({ name, sample: '<path stroke="currentColor" stroke-dasharray="4 2" d="M0 8H16"/>' })),
-    ...own.panels.some(panel => panel.published) ? [{ name: PUBLISHED, sample: `<path ${HOLLOW} transform="translate(8 8)" d="${marker(0)}"/>` }] : [],
-  ];
+  const names = legend(own);
   const tick = (name, words, on) => `<label><input type="checkbox" name="${name}"${on ? " checked" : ""}> ${words}</label>`;
   const form = document.createElement("form");
   form.innerHTML = `${own.panels.length > 1 ? `<label>Part <select name="panel">${own.panels.map(({ title }) => `<option value="${escaped(title)}">${escaped(title)}</option>`).join("")}</select></label>` : ""}
-    <fieldset aria-label="Shown">${names.map(({ name, sample }, index) => tick(`line${index}`, `<svg width="16" height="16" aria-hidden="true">${sample}</svg> ${escaped(name)}`, true)).join("")}</fieldset>
+    <fieldset aria-label="Shown">${names.map(({ name, sample }, index) => tick(`line${index}`, `<svg width="24" height="16" aria-hidden="true">${sample}</svg> ${escaped(name)}`, true)).join("")}</fieldset>
     <fieldset aria-label="View">${own.x_names ? "" : tick("xLog", "log x", chosen.xLog)}${tick("yLog", "log y", chosen.yLog)}
     ${sizes[1] ? tick("also", `beside size ${sizes[1].size} (pale)`, false) : ""}
     <button type="button">Save this view (SVG)</button></fieldset>`;
   const chart = document.createElement("div");
   const output = document.createElement("output");
   details.querySelector("summary").after(form, chart, output);
-  let dots, here;
+  // The legend needs the dark theme even while there is no chart.
+  form.append(Object.assign(document.createElement("style"), { textContent: LOOKS.darkTheme }));
+  const save = form.querySelector("button");
+  let dots, here, width;
 
   const point = next => {
     if (!next) return;
@@ -347,11 +445,14 @@ function explore(details) {
     circle.setAttribute("cy", here.y);
   };
   const show = () => {
-    const drawn = draw(layers, chosen, Math.min(860, chart.clientWidth));
+    width = chart.clientWidth;
+    const drawn = draw(layers, chosen, Math.min(860, width));
     chart.innerHTML = drawn.svg;
     dots = drawn.dots;
     here = undefined;
-    output.textContent = dots.length ? "Point at or tap the chart, or use the arrow keys on it, to read values." : "Nothing to show with this choice.";
+    save.disabled = !drawn.svg;
+    const hint = dots.length ? "Point at or tap the chart, or use the arrow keys on it, to read values." : "";
+    output.textContent = drawn.svg ? hint : "Nothing to show with this choice.";
   };
   const nearest = (x, y, among) => among.reduce((best, dot) => {
     const distance = Math.hypot(dot.x - x, dot.y - y);
@@ -367,11 +468,11 @@ function explore(details) {
     layers = sizes.slice(0, asked.has("also") ? 2 : 1);
     show();
   });
-  form.querySelector("button").addEventListener("click", () => {
-    const legend = names.filter(({ name }) => !chosen.without.has(name));
-    if (layers[1]) legend.push({ name: `pale: size ${layers[1].size}`, sample: "" });
+  save.addEventListener("click", () => {
+    const entries = names.filter(({ name }) => !chosen.without.has(name));
+    if (layers[1]) entries.push({ name: `pale: size ${layers[1].size}`, sample: "" });
     const link = document.createElement("a");
-    link.href = URL.createObjectURL(new Blob([withLegend(chart.firstChild, legend)], { type: "image/svg+xml" }));
+    link.href = URL.createObjectURL(new Blob([withLegend(chart.firstChild, entries)], { type: "image/svg+xml" }));
     link.download = details.querySelector("a[href$='.svg']").href.split("/").pop().replace(/\.svg$/, "-view.svg");
     link.click();
     URL.revokeObjectURL(link.href);
@@ -395,6 +496,9 @@ function explore(details) {
     point(nearest(here.x, here.y, dots.filter(dot => dot.name === line)));
   });
   show();
+  // The width changes when a phone is turned. It is 0 while the chart is folded away or filtered out.
+  const fitWidth = () => chart.clientWidth > 0 && chart.clientWidth !== width && show();
+  new ResizeObserver(() => requestAnimationFrame(fitWidth)).observe(chart);
 }
 
 // ---- Formulas
@@ -453,6 +557,7 @@ function fitFormulas() {
 const filters = document.querySelector(".filters");
 const claimList = document.querySelector("ol.claims");
 if (claimList) filterClaims(filters, claimList);
+else if (filters?.matches(".figures")) filterFigures(filters);
 else if (filters) searchPapers(filters);
 for (const details of document.querySelectorAll("details.numbers")) {
   details.addEventListener("toggle", () => explore(details), { once: true });
@@ -462,5 +567,5 @@ addEventListener("resize", fitFormulas);
 document.addEventListener("keydown", event => {
   if (event.key !== "/" || event.target.closest("input, select, textarea")) return;
   event.preventDefault();
-  document.querySelector("[type=search]").focus();
+  (filters ?? document).querySelector("[type=search]").focus();
 });

@@ -25,7 +25,7 @@ use std::fs;
 use std::path::Path;
 
 use anyhow::{Context as _, Result};
-use harness_report::{Numbers, SEARCH_REPLACEMENTS};
+use harness_report::{Numbers, SEARCH_REPLACEMENTS, chart_looks};
 use minijinja::syntax::SyntaxConfig;
 use minijinja::value::Serde;
 use minijinja::{AutoEscape, Environment};
@@ -40,6 +40,9 @@ pub type Pictures = BTreeMap<String, Numbers>;
 
 /// The page from which the site starts.
 const FRONT_PAGE: &str = "README.md";
+
+/// The page of all repeated figures, which gets a filter.
+pub const FIGURES_PAGE: &str = "reports/figures.md";
 
 /// The list of all claims, which has no Markdown source.
 const CLAIMS_PAGE: &str = "site-claims.html";
@@ -124,7 +127,8 @@ pub fn build(
 /// Writes the style sheets, the script, and the data and wide version of each figure in `root`.
 fn write_assets(folder: &mut Folder<'_>, root: &Path, pictures: &Pictures) -> Result<()> {
     folder.write("site.css", include_bytes!("../assets/site.css"))?;
-    folder.write("site.js", include_bytes!("../assets/site.js"))?;
+    let script = include_str!("../assets/site.js").replacen("CHART_LOOKS", &chart_looks(), 1);
+    folder.write("site.js", script.as_bytes())?;
     folder.write("formula.css", &formula::style_sheet())?;
 
     let has_figure = |path: &str| root.join(format!("{path}.svg")).is_file();
@@ -182,6 +186,14 @@ impl<'a> Site<'a> {
         if has_extension(path, "rs") {
             return Ok(to_html(&code::source_page(path, text)));
         }
+        if path == FIGURES_PAGE {
+            let mut page = to_html(text);
+            if let Some(start) = page.html.find("<h2 ") {
+                let filter = self.templates.get_template("figures.html")?.render(())?;
+                page.html.insert_str(start, &filter);
+            }
+            return Ok(page);
+        }
         if path != FRONT_PAGE {
             return Ok(to_html(text));
         }
@@ -221,6 +233,7 @@ fn templates() -> Result<Environment<'static>> {
     templates.add_template("page.html", include_str!("../templates/page.html.j2"))?;
     templates.add_template("papers.html", include_str!("../templates/papers.html.j2"))?;
     templates.add_template("claims.html", include_str!("../templates/claims.html.j2"))?;
+    templates.add_template("figures.html", include_str!("../templates/figures.html.j2"))?;
 
     // The script normalises a query by these rules, which are written as `from=to` and separated by spaces.
     let rules = SEARCH_REPLACEMENTS

@@ -133,12 +133,14 @@ fn build(
         .transpose()?;
     let root = merged.as_ref().map_or(&project.root, |(_, root)| root);
 
-    let front = fs::read_to_string(root.join("README.md")).unwrap_or_default();
+    let shared_pages = ["README.md", harness_site::FIGURES_PAGE];
+    let shared = shared_pages.map(|page| fs::read_to_string(root.join(page)).unwrap_or_default());
+    let shared = shared.concat();
     let kept_sections: BTreeSet<String> = kept.iter().map(|name| section(name)).collect();
     let loaded = par_map(&papers, |paper| {
         let slug = paper.slug();
         let is_built =
-            !kept_sections.contains(slug) || front.contains(&format!("/{slug}/figures/"));
+            !kept_sections.contains(slug) || shared.contains(&format!("/{slug}/figures/"));
         // A race is loaded for the list of claims.
         let is_drawn = is_built && !paper.manifest.has_leaderboard();
         let drawn = if is_drawn { drawn } else { Drawn::None };

@@ -211,7 +211,9 @@ impl CurveMatch {
             "extend the experiment to it"
         };
         let (curve, x) = (&self.curve, three_digits(x));
-        let fact = format!("the point of curve `{curve}` at x = {x} lies just outside our runs");
+        let name = self.published.x.name();
+        let fact =
+            format!("the point of curve `{curve}` at {name} = {x} lies just outside our runs");
         Measured::Absent(Reason::unsettled(fact, remedy))
     }
 

@@ -320,10 +320,7 @@ pub fn value_label(manifest: &Manifest, axis: &str, value: &Value) -> String {
 
 /// Returns the label of the horizontal axis. A grid axis has its own display name and unit.
 fn x_label(names: Names<'_>, experiment: &ExperimentSpec, figure: &Figure) -> String {
-    let name = match &figure.x {
-        FigureX::Step => "step",
-        FigureX::Metric(name) | FigureX::Axis(name) => name,
-    };
+    let name = figure.x.name();
     let label = label_or(&figure.x_label, experiment, name);
     if matches!(figure.x, FigureX::Axis(_)) && label == name {
         names.heading(name)

@@ -35,7 +35,7 @@ pub use history::history_chart;
 pub(crate) use omitted::thinning;
 pub use paint::chart_looks;
 pub use plot::{Curve, Panel, Plot, Series};
-pub(crate) use plot::{PUBLISHED, Weight};
+pub(crate) use plot::{MAX_PUBLISHED_MARKERS, PUBLISHED, Weight};
 pub use range::{Range, extent, padded};
 pub(crate) use range::{horizontal, vertical};
 pub use scale::{Label, Scale, Tick, coordinate};

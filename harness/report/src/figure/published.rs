@@ -3,7 +3,6 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use harness_core::claims::{Finding, Test};
-use harness_core::manifest::FigureX;
 use harness_core::manifest::{Figure, Manifest, POSITION, PublishedCurve, PublishedPoint};
 use harness_core::{Axes, Value};
 use harness_formats::axes_text::{encode, encode_value};
@@ -115,11 +114,9 @@ impl Plot {
                 "Our {} against {source}",
                 curve_match.metric.replace('-', " ")
             ),
-            x_label: match (shown, &published.x) {
-                (Some(plot), _) => plot.x_label.clone(),
-                (None, FigureX::Step) => "step".to_owned(),
-                (None, FigureX::Axis(name) | FigureX::Metric(name)) => name.clone(),
-            },
+            x_label: shown
+                .map_or(published.x.name(), |plot| &plot.x_label)
+                .to_owned(),
             y_label: format!(
                 "ours {operator} published (shaded: within {})",
                 describe_tolerance(tolerance)

@@ -11,8 +11,11 @@ use crate::results::Results;
 
 /// Returns the start of a caption's sentence on the published points of a plot.
 pub(crate) fn published_marks(plot: &Plot) -> &'static str {
-    let _ = plot;
-    "Hollow markers are"
+    match plot.published_forms() {
+        [_, false] => "Hollow markers are",
+        [false, true] => "Thin dashed lines are",
+        [true, true] => "Hollow markers and thin dashed lines are",
+    }
 }
 
 /// Says what the lines and bands of a figure stand for.

@@ -10,8 +10,6 @@ use crate::figure::{Label, Scale, coordinate};
 const MAX_OVERSHOOT: f64 = 8.0;
 /// pgfplots is given no axis that lies more than this many of its lengths from the origin.
 const MAX_OFFSET: f64 = 20.0;
-/// pgfplots labels a logarithmic axis of fewer decades with fractional powers, or not at all.
-const MIN_DECADES: f64 = 1.0;
 /// pgfplots is given no numbers beyond this power of ten, or its reciprocal.
 const MAX_EXPONENT: f64 = 100.0;
 const MAX_LABELS: usize = 5;
@@ -33,7 +31,9 @@ impl Axis {
         let length = high - low;
         let largest = low.abs().max(high.abs());
         let exponent = if log { largest } else { libm::log10(largest) };
-        let is_narrow = largest > MAX_OFFSET * length || log && length < MIN_DECADES;
+        // pgfplots labels only the powers of ten, and an axis needs two labels.
+        let has_two_powers = libm::floor(high) > libm::ceil(low);
+        let is_narrow = largest > MAX_OFFSET * length || log && !has_two_powers;
         Self {
             log,
             low,
@@ -167,6 +167,7 @@ mod tests {
     fn only_extreme_axes_are_normalised() {
         for (log, range, expected) in [
             (true, (-8.0, 1.0), false),
+            (true, (0.2, 1.8), true),
             (true, (-60.0, -58.0), true),
             (true, (-300.0, 300.0), true),
             (false, (0.0, 1e6), false),

@@ -6,7 +6,9 @@ use std::fmt::Write as _;
 use super::axis::Axis;
 use super::caption;
 use super::text::{escape, escape_with_code_spans};
-use crate::figure::{Curve, PUBLISHED, Panel, Plot, Weight, horizontal, thinning, vertical};
+use crate::figure::{
+    Curve, MAX_PUBLISHED_MARKERS, PUBLISHED, Panel, Plot, Weight, horizontal, thinning, vertical,
+};
 use harness_formats::summaries::Summary;
 
 /// The number of colours that the preamble defines.
@@ -148,22 +150,29 @@ fn picture(plot: &Plot, panel: &Panel, x: Axis, y: Axis, max_points: usize) -> S
         let _ = writeln!(
             lines,
             "\\addplot[{}, mark repeat={repeat}] {};",
-            style(plot, curve.series, curve.overlay),
+            style(plot, curve.series, curve.overlay, visible.len() == 1),
             coordinates(medians)
         );
     }
 
     for curve in &panel.published {
         let points = thinned(&curve.points, max_points);
-        let points =
-            points.filter_map(|(position, value)| x.point(*position).zip(y.point(value.median)));
-        let points: Vec<(String, String)> = points.collect();
-        let points = coordinates(points.iter().map(|(x, y)| (x, y.clone())));
-        let _ = writeln!(
-            lines,
-            "\\addplot[{}] {points};",
-            published_style(plot, curve.series)
-        );
+        let points = points.filter_map(|(position, value)| {
+            Some((x.point(*position)?, y.point(value.median)?, value))
+        });
+        let points: Vec<(String, String, &Summary)> = points.collect();
+        let colour = colour(plot, curve.series);
+        for (x, _, value) in thinned(&points, MAX_PUBLISHED_MARKERS) {
+            if let Some([low, high]) = value.band().map(|ends| ends.map(|end| y.edge(end))) {
+                let _ = writeln!(
+                    lines,
+                    "\\addplot[thin, {colour}, mark=-] coordinates {{({x},{low}) ({x},{high})}};"
+                );
+            }
+        }
+        let points = coordinates(points.iter().map(|(x, y, _)| (x, y.clone())));
+        let style = published_style(plot, curve.series, curve.is_dense());
+        let _ = writeln!(lines, "\\addplot[{style}] {points};");
     }
 
     begin_picture(plot, panel, x, y) + &bands + &lines + "\\end{axis}\n\\end{tikzpicture}"
@@ -211,7 +220,7 @@ fn band_style(plot: &Plot, series: Option<usize>) -> String {
 }
 
 /// Series differ in colour and mark. Overlays (predictions and bounds) are dashed and have no marks.
-fn style(plot: &Plot, series: Option<usize>, overlay: Option<usize>) -> String {
+fn style(plot: &Plot, series: Option<usize>, overlay: Option<usize>, is_single: bool) -> String {
     let colour = colour(plot, series);
     if let Some(index) = overlay {
         return format!("report line, {colour}, {}", DASHES[index % DASHES.len()]);
@@ -223,14 +232,21 @@ fn style(plot: &Plot, series: Option<usize>, overlay: Option<usize>) -> String {
         Weight::Normal => "",
         Weight::Emphasised => ", report emphasised",
     };
-    format!(
-        "report line{weight}, {colour}, mark={}",
-        MARKS[style_index % MARKS.len()]
-    )
+    // Our marks would fill the hollow ones.
+    let mark = match plot.has_published() {
+        true if is_single || plot.is_unconnected(series) => "-, mark size=4pt",
+        true => "none",
+        false => MARKS[style_index % MARKS.len()],
+    };
+    format!("report line{weight}, {colour}, mark={mark}")
 }
 
-/// Published points are hollow marks in the colour of their series.
-fn published_style(plot: &Plot, series: Option<usize>) -> String {
+/// Published points are hollow marks in the colour of their series, or else a dashed line in a shade of it.
+fn published_style(plot: &Plot, series: Option<usize>, is_dense: bool) -> String {
+    if is_dense {
+        let shade = series.map_or_else(String::new, |_| colour(plot, series) + "!50!");
+        return format!("thin, densely dashed, mark=none, {shade}black");
+    }
     let style_index = series.map_or(0, |index| plot.series[index].look);
     let mark = HOLLOW_MARKS[style_index % HOLLOW_MARKS.len()];
     let colour = colour(plot, series);
@@ -259,15 +275,17 @@ fn legend<'a>(plot: &Plot, curves: impl Iterator<Item = &'a Curve>, has_publishe
             source,
             "\\tikz[baseline=-0.6ex]\\draw[{}, mark indices=2] plot coordinates \
              {{(0,0) (0.3,0) (0.6,0)}};~{name}\\qquad",
-            style(plot, series, overlay),
+            style(plot, series, overlay, false),
         );
     }
     if has_published {
-        let style = published_style(plot, None);
-        let _ = writeln!(
-            source,
-            "\\tikz[baseline=-0.6ex]\\draw[{style}] plot coordinates {{(0,0)}};~{PUBLISHED}"
-        );
+        let samples = [(false, "(0.3,0)"), (true, "(0,0) (0.6,0)")].into_iter();
+        source.push_str("\\tikz[baseline=-0.6ex]{");
+        for ((is_dense, points), _) in samples.zip(plot.published_forms()).filter(|it| it.1) {
+            let style = published_style(plot, None, is_dense);
+            let _ = write!(source, "\\draw[{style}] plot coordinates {{{points}}};");
+        }
+        let _ = writeln!(source, "}}~{PUBLISHED}");
     }
     source + "\\par}\n"
 }

@@ -164,7 +164,11 @@ fn tests(results: &Results<'_>, caption: &str) -> Table {
             if !part.group.is_empty() {
                 name.extend([
                     ", ",
-                    &text::axes(results.manifest, &part.group, str::to_owned),
+                    &text::axes(
+                        results.manifest,
+                        &claim.shown_group(&part.test, &part.group),
+                        str::to_owned,
+                    ),
                 ]);
             }
             let mut result = part.state.name().to_owned();

@@ -3,6 +3,8 @@
 use std::fs;
 use std::path::{Path, PathBuf};
 
+use glob::Pattern;
+
 /// The number of folders above a program's that count as near, for paths such as `../data`.
 pub const LEVELS: usize = 2;
 
@@ -36,15 +38,11 @@ pub fn names(folder: &Path) -> Vec<String> {
 
 /// Returns whether a name matches a pattern, in which `*` matches any characters.
 pub fn matches_pattern(name: &str, pattern: &str) -> bool {
-    let Some((start, rest)) = pattern.split_once('*') else {
-        return name == pattern;
-    };
-    let Some(name) = name.strip_prefix(start) else {
-        return false;
-    };
-    let ends = name.char_indices().map(|(index, _)| index);
-    ends.chain([name.len()])
-        .any(|index| matches_pattern(&name[index..], rest))
+    // For `glob`, two stars stand for folders.
+    let escaped = Pattern::escape(pattern).replace("[*]", "*");
+    let mut letters: Vec<char> = escaped.chars().collect();
+    letters.dedup_by(|a, b| (*a, *b) == ('*', '*'));
+    Pattern::new(&String::from_iter(letters)).is_ok_and(|it| it.matches(name))
 }
 
 /// Returns the variables that a shell script expands outside its comment lines.
@@ -140,7 +138,7 @@ mod tests {
     fn a_star_matches_any_characters() {
         assert!(
             matches_pattern("a.py", "*.py")
-                && matches_pattern("a.py", "a.py")
+                && matches_pattern("[a].py", "[a]**")
                 && matches_pattern("aßb.py", "a*b*")
         );
         assert!(

@@ -265,6 +265,7 @@ pub fn count_outputs(store: &Path) -> usize {
 /// # Errors
 /// A file cannot be removed.
 pub fn remove_outputs(store: &Path, is_chosen: impl Fn(&str) -> bool) -> io::Result<()> {
+    crate::script::journal::abandoned(&store.join(OUTPUTS)).for_each(drop);
     // Only folders with our lock files are ours.
     for lock in glob(&store.join(OUTPUTS), "*/.*.lock") {
         if let Some(folder) = lock.parent().filter(|folder| folder.exists())

@@ -10,6 +10,7 @@ mod first;
 mod git;
 mod hints;
 mod inputs;
+pub(crate) mod journal;
 mod launch;
 mod leftovers;
 mod mentions;
@@ -40,7 +41,6 @@ use self::devices::Occupancy;
 use self::environment::Environment;
 use self::first::FirstRun;
 use self::mentions::Survey;
-use self::originals::Originals;
 use super::failure::Failure;
 use super::log::Patterns;
 use super::reading::{Reader, Reading};
@@ -74,8 +74,7 @@ pub(crate) struct Script {
     /// The axes that the command does not pass, so that one call gives results for all their values.
     selecting: Vec<String>,
     first: FirstRun,
-    survey: Survey,
-    originals: Originals,
+    survey: Mutex<Survey>,
     state: Mutex<State>,
 }
 
@@ -229,8 +228,7 @@ impl Script {
             worker,
             listing,
             first: FirstRun::default(),
-            survey: Survey::default(),
-            originals: Originals::default(),
+            survey: Mutex::default(),
             state: Mutex::default(),
         })
     }

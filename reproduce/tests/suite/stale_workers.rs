@@ -166,6 +166,49 @@ fn a_worker_that_cannot_be_checked_runs_again_after_a_change_outside_its_folder(
 }
 
 #[test]
+#[ignore = "needs Linux and Python"]
+fn the_data_that_a_configuration_names_is_an_input() {
+    let path = "__import__('json').load(open(method + '.json'))['data'].encode()";
+    let folder = paper(&format!(
+        "{CLOCK} + (c := __import__('ctypes').CDLL(None)).close(c.open({path}, 0))"
+    ));
+    let table = folder.path().with_file_name("table");
+    folder.write(
+        "mine.json",
+        &format!("{{\"data\": \"{}\"}}", table.display()),
+    );
+    for text in ["1", "22"] {
+        folder.write("../table", text);
+        assert_eq!(
+            [(); 2].map(|()| run(&folder, "", &[]).0),
+            [Some(12), Some(0)]
+        );
+    }
+}
+
+#[test]
+#[ignore = "needs Linux and Python"]
+fn neither_a_bare_word_nor_a_cache_of_compiled_code_is_an_input() {
+    // The shell stands for another program, and the second file for numba's.
+    let folder = paper(
+        "os.system('cat $(cat ../where) >&2') + len(open('__pycache__/f.nbi').read() + 'w') * 0",
+    );
+    for name in ["../../w", "__pycache__"] {
+        fs::create_dir(folder.path().join(name)).expect("a new folder");
+    }
+    folder.write("../where", "../../w/other");
+    for (text, expected) in [("1", 12), ("22", 0)] {
+        folder.write("../../w/other", text);
+        folder.write("__pycache__/f.nbi", text);
+        let (ran, errors) = run(&folder, "", &[]);
+        assert!(
+            ran == Some(expected) && !errors.contains("f.nbi"),
+            "{errors}"
+        );
+    }
+}
+
+#[test]
 #[ignore = "needs Python"]
 fn a_link_that_leads_to_another_folder_reruns_the_cells() {
     let folder = paper(&format!("{CLOCK} + len(open('../latest/table').read())"));

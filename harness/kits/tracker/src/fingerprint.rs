@@ -24,6 +24,15 @@ pub fn stamp_of(file: Option<&Metadata>) -> String {
     format!("{bytes} bytes at {}", time.unwrap_or_default().as_nanos())
 }
 
+/// Fingerprints an installed file by its [`stamp`], followed by `@` and its path. A package need not move with the
+/// project, so the path in an `old` fingerprint replaces one that does not exist.
+pub fn installed(file: &Path, old: &str) -> String {
+    let former = old.split_once('@').filter(|_| !file.exists());
+    let file = former.map_or(file, |(_, path)| path.as_ref());
+    let real = file.canonicalize().unwrap_or_else(|_| file.to_owned());
+    format!("{}@{}", stamp(file), real.display())
+}
+
 /// Fingerprints a file by its bytes, or a folder by its names.
 pub fn content(path: &Path) -> String {
     let mut hasher = blake3::Hasher::new();

@@ -4,21 +4,24 @@
 //! code, a configuration file or a variable. A mention only decides where to watch, so a wrong one costs little.
 
 use std::collections::BTreeSet;
+use std::env;
 use std::path::{Path, PathBuf};
-use std::{env, fs};
 
-use crate::names::{MAX_TEXT_BYTES, matches_pattern, names};
+use glob::Pattern;
+
+use crate::names::{LEVELS, expanded_variables, is_system, small_text, wide_folders};
 
 /// The number of mentioned folders from which relative paths are tried.
 const MAX_BASES: usize = 16;
-/// The number of paths that the values of one axis add.
+/// The number of paths that a pattern, or the values of one axis, add.
 const MAX_FILLED: usize = 1000;
 /// The characters that end a path outside quotes.
 const SEPARATORS: &str = " \t\"'`=,;:()<>|&\0";
 /// The characters that start a placeholder or a wildcard.
 const WILDCARDS: [char; 6] = ['{', '$', '%', '*', '?', '['];
-/// The folders of the operating system.
-const SYSTEM: &str = "/bin /dev /etc /lib /lib64 /proc /sbin /sys /usr/bin /usr/lib /usr/lib64 /usr/local/bin /usr/local/lib";
+/// The extensions of the files other than code that are searched for paths.
+pub(crate) const CONFIGURATIONS: [&str; 8] =
+    ["cfg", "conf", "env", "ini", "json", "toml", "yaml", "yml"];
 
 /// The strings of a program that may be paths.
 #[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
@@ -29,6 +32,8 @@ pub struct Mentions(BTreeSet<String>);
 pub struct Mentioned {
     /// The files and folders that exist.
     pub existing: BTreeSet<PathBuf>,
+    /// Those of them that one string spells out from the top of the file system, apart from placeholders.
+    pub spelt: BTreeSet<PathBuf>,
     /// The names that an existing folder lacks.
     pub missing: BTreeSet<PathBuf>,
 }
@@ -36,13 +41,16 @@ pub struct Mentioned {
 impl Mentions {
     /// Adds the text of a file, unless it is large.
     pub fn add_file(&mut self, file: &Path) {
-        if file
-            .metadata()
-            .is_ok_and(|it| it.is_file() && it.len() <= MAX_TEXT_BYTES)
-        {
-            self.add_text(&String::from_utf8_lossy(
-                &fs::read(file).unwrap_or_default(),
-            ));
+        self.add_text(&small_text(file));
+    }
+
+    /// Adds the texts of those files that hold a configuration.
+    pub fn add_configurations(&mut self, files: impl IntoIterator<Item = impl AsRef<Path>>) {
+        for file in files {
+            let extension = file.as_ref().extension().unwrap_or_default();
+            if CONFIGURATIONS.iter().any(|it| extension == *it) {
+                self.add_file(file.as_ref());
+            }
         }
     }
 
@@ -59,17 +67,28 @@ impl Mentions {
         for line in text.lines() {
             let quoted = line.split(['"', '\'']).skip(1).step_by(2);
             let words = line.split(|c| SEPARATORS.contains(c));
-            for word in quoted.chain(words.filter(|word| word.contains('/'))) {
+            for word in quoted
+                .clone()
+                .chain(words.filter(|word| word.contains('/')))
+            {
                 self.add(word);
+            }
+            // As in `file.path("..", "data")` or `file.path(Sys.getenv("HOME"), "data")`.
+            let mut parts = quoted.map(|it| value_of(it).unwrap_or_else(|| it.to_owned()));
+            if let Some(mut path) = parts.find(|it| it.starts_with(['/', '~']) || it == "..") {
+                for part in parts.take(4) {
+                    path = format!("{path}/{part}");
+                    self.add(&path);
+                }
             }
         }
 
-        let words: BTreeSet<&str> = text
+        let mut words: BTreeSet<&str> = text
             .split(|c: char| !c.is_alphanumeric() && c != '_')
             .collect();
+        words.extend((text.contains("home()") || words.contains("expanduser")).then_some("HOME"));
         for word in words.into_iter().filter(|word| word.len() > 1) {
-            let value = env::var_os(word).unwrap_or_default();
-            self.add(&value.to_string_lossy());
+            self.add(&value_of(word).unwrap_or_default());
         }
     }
 
@@ -110,28 +129,37 @@ impl Mentions {
         self.0.extend(other.0.iter().cloned());
     }
 
-    /// Finds the paths for a program in the real path `root`. Relative ones start at `bases`, or at a mentioned folder.
-    pub fn resolve(&self, root: &Path, bases: &[&Path]) -> Mentioned {
+    /// Finds the paths for a program in the real path `root`, whose relative paths start at `bases`.
+    pub fn resolve(&self, root: &Path, bases: &[PathBuf]) -> Mentioned {
         let mut found = Mentioned::default();
-        let words: Vec<String> = self.0.iter().map(|word| expand_home(word)).collect();
+        let wide = wide_folders(root);
+        let words: Vec<String> = self.0.iter().map(|word| expand(word)).collect();
         for word in words.iter().filter(|word| word.starts_with('/')) {
-            found.add(Path::new("/"), word, root);
+            found.add(Path::new("/"), word, &wide);
         }
+        found.spelt.clone_from(&found.existing);
 
         let folders = found.existing.iter().filter(|path| path.is_dir());
         let mut folders: Vec<PathBuf> = folders.take(MAX_BASES).cloned().collect();
-        folders.extend(bases.iter().map(|base| base.to_path_buf()));
+        let above = root
+            .ancestors()
+            .skip(1)
+            .take(LEVELS.min(LEVELS * bases.len()));
+        folders.extend(above.map(Path::to_owned));
         for word in &words {
-            // In `{root}/a.csv` and `root + "/a.csv"`, the start is probably one of the folders.
-            let rest = match word.split_once('/') {
-                Some((start, rest)) if start.is_empty() || start.starts_with(['{', '$']) => rest,
-                _ => word,
+            // In `{root}/a.csv` and `root + "/a.csv"`, the start may be another folder, and so it may for `data/a.csv`.
+            let (rest, others) = match word.split_once('/') {
+                Some((start, rest)) if start.is_empty() || start.starts_with(['{', '$']) => {
+                    (rest, &folders[..])
+                }
+                Some(_) if !word.contains(WILDCARDS) => (&**word, &folders[..]),
+                _ => (&**word, &[][..]),
             };
-            for folder in &folders {
+            for folder in bases.iter().chain(others) {
                 let mut from_folder = Mentioned::default();
-                from_folder.add(folder, rest, root);
+                from_folder.add(folder, rest, &wide);
                 found.existing.append(&mut from_folder.existing);
-                if bases.first() == Some(&&**folder) && word == rest && word.contains('/') {
+                if bases.first() == Some(folder) && word == rest && word.contains('/') {
                     found.missing.append(&mut from_folder.missing);
                 }
             }
@@ -140,39 +168,39 @@ impl Mentions {
     }
 }
 
-fn expand_home(word: &str) -> String {
-    match (word.strip_prefix("~/"), env::home_dir()) {
-        (Some(rest), Some(home)) => home.join(rest).display().to_string(),
-        _ => word.to_owned(),
-    }
+fn value_of(variable: &str) -> Option<String> {
+    env::var_os(variable)?.into_string().ok()
 }
 
-/// Returns whether a real path is a folder that many other programs use too, such as one above the program's own.
-pub(crate) fn is_wide(folder: &Path, root: &Path) -> bool {
-    let home = env::home_dir().unwrap_or_default();
-    let common = [
-        env::temp_dir(),
-        home.join(".cache"),
-        home,
-        "/dev/shm".into(),
-    ];
-    root.starts_with(folder)
-        || folder.components().count() <= 2 && common.iter().any(|it| it.starts_with(folder))
-        || common
-            .iter()
-            .any(|it| it.canonicalize().is_ok_and(|it| it == folder))
+/// Replaces a leading `~` or variable by its value.
+fn expand(word: &str) -> String {
+    let (start, rest) = word.split_once('/').unwrap_or_default();
+    let name = match start {
+        "~" => Some("HOME"),
+        _ => expanded_variables(start).find(|it| start.trim_matches(['$', '{', '}']) == *it),
+    };
+    let value = name.and_then(value_of);
+    value.map_or_else(|| word.to_owned(), |value| format!("{value}/{rest}"))
+}
+
+/// Returns the pattern of a name that may have placeholders, such as `fold-*.csv` for `fold-{k}.csv`.
+fn pattern_of(name: &str) -> String {
+    let Some((start, rest)) = name.split_once(WILDCARDS) else {
+        return Pattern::escape(name);
+    };
+    let end = rest.rfind('.').map(|index| &rest[index..]);
+    let end = end.filter(|it| it[1..].chars().all(char::is_alphanumeric));
+    format!("{}*{}", Pattern::escape(start), end.unwrap_or_default())
 }
 
 impl Mentioned {
-    /// Adds what a word leads to. With a placeholder, that is the folder before it, or the matching names of a wide one.
-    fn add(&mut self, base: &Path, word: &str, root: &Path) {
+    /// Adds what a word leads to. With a placeholder, that is the folder before it, and the paths that match.
+    fn add(&mut self, base: &Path, word: &str, wide: &BTreeSet<PathBuf>) {
         let fixed = word.find(WILDCARDS).map_or(word, |index| &word[..index]);
         let path = base.join(fixed);
-        let is_system = SYSTEM.split(' ').any(|it| path.starts_with(it));
-        if is_system && !path.starts_with("/dev/shm") {
+        if is_system(&path) {
             return;
         }
-
         if fixed.len() == word.len() {
             if path.exists() {
                 self.existing.insert(path);
@@ -185,27 +213,30 @@ impl Mentioned {
             return;
         }
 
-        let (parent, start) = fixed.rsplit_once('/').unwrap_or(("", fixed));
+        let (parent, _) = fixed.rsplit_once('/').unwrap_or_default();
         let folder = base.join(parent);
-        if !parent.is_empty() && folder.canonicalize().is_ok_and(|it| !is_wide(&it, root)) {
-            self.existing.insert(folder);
+        let Some(real) = folder.canonicalize().ok().filter(|_| !parent.is_empty()) else {
             return;
+        };
+        let names: Vec<String> = word[parent.len() + 1..]
+            .split('/')
+            .map(pattern_of)
+            .collect();
+        let is_wide = wide.contains(&real);
+        if names.last().is_some_and(|it| it != "*") && !(is_wide && names[0] == "*") {
+            let start = Pattern::escape(&folder.to_string_lossy());
+            let paths = glob::glob(&format!("{start}/{}", names.join("/")));
+            self.existing
+                .extend(paths.into_iter().flatten().flatten().take(MAX_FILLED));
         }
-        let last = word[fixed.len()..].split('/').next().unwrap_or_default();
-        let end = last.rfind('.').map(|index| &last[index..]);
-        let end = end.filter(|it| it[1..].chars().all(char::is_alphanumeric));
-        if !parent.is_empty() && (end.is_some() || !start.is_empty()) {
-            let pattern = format!("{start}*{}", end.unwrap_or_default());
-            let names = names(&folder)
-                .into_iter()
-                .filter(|name| matches_pattern(name, &pattern));
-            self.existing.extend(names.map(|name| folder.join(name)));
-        }
+        self.existing.extend((!is_wide).then_some(folder));
     }
 }
 
 #[cfg(test)]
 mod tests {
+    use std::fs;
+
     use super::*;
 
     #[test]
@@ -213,7 +244,7 @@ mod tests {
         let temporary = tempfile::tempdir().unwrap();
         let top = temporary.path().canonicalize().unwrap();
         let root = top.join("code");
-        for folder in ["code", "data/2024", "my disk", "unnamed"] {
+        for folder in ["code", "data/2024", "my disk", "w", "tables"] {
             fs::create_dir_all(top.join(folder)).unwrap();
         }
         for file in ["fold-1.csv", "fold-1.png", "my disk/best"] {
@@ -222,13 +253,13 @@ mod tests {
 
         let mut mentions = Mentions::default();
         mentions.add_text(
-            "cat ../data/$year/*.csv >../log\nread(f'../fold-{k}.csv')\nsave(f'{out}/best')",
+            "cat ../data/$year/*.csv >../log\nread(f'../fold-{k}.csv')\nsave(f'{out}/best', 'w')\njoin('..', 'tables')",
         );
         mentions.add_command(&[format!("--out={}", top.join("my disk").display())]);
-        let found = mentions.resolve(&root, &[&root]);
+        let found = mentions.resolve(&root, std::slice::from_ref(&root));
 
         let real = found.existing.iter().map(|it| it.canonicalize().unwrap());
-        let expected = ["data", "fold-1.csv", "my disk", "my disk/best"];
+        let expected = ["data", "fold-1.csv", "my disk", "my disk/best", "tables"];
         assert_eq!(
             real.collect::<BTreeSet<_>>(),
             expected.map(|it| top.join(it)).into()

@@ -1,7 +1,8 @@
 //! The names of files and variables.
 
-use std::fs;
+use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
+use std::{env, fs};
 
 use glob::Pattern;
 
@@ -9,7 +10,31 @@ use glob::Pattern;
 pub const LEVELS: usize = 2;
 
 /// The size above which a file is not searched for paths and variables.
-pub(crate) const MAX_TEXT_BYTES: u64 = 1 << 20;
+const MAX_TEXT_BYTES: u64 = 1 << 20;
+
+/// The folders of the operating system, whose files are not tracked.
+pub(crate) const SYSTEM: &str = "/bin /dev /lib /lib64 /proc /sbin /sys /usr/bin /usr/lib /usr/lib64 /usr/local/bin /usr/local/lib";
+
+/// Returns whether a path belongs to the operating system.
+pub(crate) fn is_system(path: &Path) -> bool {
+    SYSTEM.split(' ').any(|it| path.starts_with(it)) && !path.starts_with("/dev/shm")
+}
+
+/// Returns the real paths of the folders that many other programs use too, such as those above the program's own.
+pub(crate) fn wide_folders(root: &Path) -> BTreeSet<PathBuf> {
+    let home = env::home_dir().unwrap_or_default();
+    let own = [root.to_owned(), env::temp_dir(), home.join(".cache"), home];
+    let common = ["/tmp", "/dev/shm", "/etc", "/usr/local"].map(PathBuf::from);
+    let real: Vec<_> = own
+        .iter()
+        .chain(&common)
+        .flat_map(fs::canonicalize)
+        .collect();
+    real.iter()
+        .flat_map(|it| it.ancestors())
+        .map(Path::to_owned)
+        .collect()
+}
 
 /// Returns a real path as seen from the folder `root` if it is near, so that the project can be moved.
 pub fn name_from(root: &Path, path: &Path) -> PathBuf {
@@ -61,11 +86,11 @@ pub fn expanded_variables(script: &str) -> impl Iterator<Item = &str> {
         })
 }
 
-/// Returns the text of a file; empty if it is large or binary.
-fn small_text(file: &Path) -> String {
-    let is_small = file.metadata().is_ok_and(|it| it.len() <= MAX_TEXT_BYTES);
-    let text = is_small.then(|| fs::read_to_string(file).ok());
-    text.flatten().unwrap_or_default()
+/// Returns the text of a file; empty if it is large.
+pub(crate) fn small_text(file: &Path) -> String {
+    let is_small = |it: fs::Metadata| it.is_file() && it.len() <= MAX_TEXT_BYTES;
+    let bytes = file.metadata().is_ok_and(is_small).then(|| fs::read(file));
+    String::from_utf8_lossy(&bytes.and_then(Result::ok).unwrap_or_default()).into_owned()
 }
 
 /// Returns the variables that a source file reads unseen by the hook: those that a shell script expands, and those in

@@ -1,22 +1,18 @@
 //! Replaces `watch.rs` on systems without inotify, where reads cannot be observed.
 
-use std::sync::Arc;
-
 use crate::observed::Accesses;
 use crate::region::Region;
 
-/// A watch that never starts.
-#[derive(Debug)]
-pub enum Watch {}
+/// A watch that sees nothing.
+#[derive(Debug, Default)]
+pub struct Watch {}
 
 impl Watch {
-    /// Returns `None`.
-    pub fn start(_: Arc<Region>) -> Option<Self> {
-        None
-    }
+    /// Does nothing.
+    pub const fn cover(&mut self, _: &Region) {}
 
-    /// Cannot be called.
-    pub const fn take(&mut self) -> Accesses {
-        match *self {}
+    /// Returns no accesses.
+    pub fn take(&mut self) -> Accesses {
+        Accesses::default()
     }
 }

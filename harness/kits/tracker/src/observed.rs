@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 
 use crate::ending::Endings;
 use crate::fingerprint::stamp;
-use crate::names::matches_pattern;
+use crate::names::{expanded_variables, matches_pattern};
 use crate::observer::{VARIABLE, split_stamp};
 
 /// The variables that decide which packages Python finds.
@@ -46,7 +46,7 @@ pub struct Accesses {
     pub has_gaps: bool,
 }
 
-/// The real paths and the variables that Python has reported, by the kinds of event in `_reproduce_observer.py`.
+/// The real paths and the variables that Python has reported, by the kinds of event in `python`.
 #[derive(Debug, Default)]
 pub struct Observed {
     events: BTreeMap<String, BTreeSet<PathBuf>>,
@@ -80,6 +80,9 @@ impl Observed {
                     let file = PathBuf::from(OsStr::from_bytes(name));
                     observed.add(if file.is_file() { "made" } else { "looked" }, file);
                 }
+                (Some(b"command"), Some(text)) => {
+                    observed.add_command(&String::from_utf8_lossy(text));
+                }
                 (Some(b"process"), Some(words)) => {
                     observed.endings.add(&String::from_utf8_lossy(words));
                 }
@@ -96,7 +99,8 @@ impl Observed {
         observed
     }
 
-    fn add(&mut self, kind: &str, name: PathBuf) {
+    /// Adds an event.
+    pub fn add(&mut self, kind: &str, name: PathBuf) {
         if matches!(kind, "made" | "saved") && !self.has_read(&name) {
             self.replaced.insert(name.clone());
         }
@@ -121,14 +125,9 @@ impl Observed {
         }
     }
 
-    /// Adds a path that the program may have looked for unseen.
-    pub fn add_look(&mut self, path: PathBuf) {
-        self.add("looked", path);
-    }
-
-    /// Adds a variable that the program's text shows it to read.
-    pub fn add_variable(&mut self, name: &str) {
-        self.add("variable", name.into());
+    /// Adds the variables that a shell's command expands.
+    pub fn add_command(&mut self, text: &str) {
+        expanded_variables(text).for_each(|name| self.add("variable", name.into()));
     }
 
     /// Adds that the command's own process has succeeded, however its Python has ended.
@@ -178,7 +177,7 @@ impl Observed {
     /// Forgets that the covered paths were read or looked for.
     pub fn forget(&mut self, is_covered: impl Fn(&Path) -> bool) {
         self.reads.retain(|(file, _)| !is_covered(file));
-        for kind in ["looked", "absent", "sought", "listed", "link"] {
+        for kind in ["looked", "absent", "sought", "listed", "link", "built"] {
             if let Some(paths) = self.events.get_mut(kind) {
                 paths.retain(|path| !is_covered(path));
             }
@@ -215,8 +214,22 @@ impl Observed {
         self.contains("made", file)
     }
 
-    fn contains(&self, kind: &str, path: &Path) -> bool {
+    /// Returns whether there is an event of this kind for a path.
+    pub fn contains(&self, kind: &str, path: &Path) -> bool {
         self.events.get(kind).is_some_and(|it| it.contains(path))
+    }
+
+    /// Turns the files whose paths were built into inputs, or into outputs if runs have left them.
+    pub(crate) fn settle_built(&mut self, is_left: impl Fn(&Path) -> bool) {
+        let is_unused = |file: &&PathBuf| !self.has_read(file) && !self.has_made(file);
+        let files: Vec<_> = self.of("built").filter(is_unused).cloned().collect();
+        for file in files {
+            if is_left(&file) {
+                self.add("writable", file);
+            } else {
+                self.reads.insert((file.clone(), stamp(&file)));
+            }
+        }
     }
 
     /// Decides about the files that compiled code may have written. Those that have changed since they were read count

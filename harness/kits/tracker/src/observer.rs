@@ -7,15 +7,17 @@ use std::io::{Read as _, Seek as _, SeekFrom, Write as _};
 use std::os::unix::ffi::OsStrExt as _;
 use std::os::unix::fs::MetadataExt as _;
 use std::path::{Path, PathBuf};
-use std::sync::Arc;
-use std::time::{SystemTime, UNIX_EPOCH};
-use std::{env, io};
+use std::sync::{Arc, Mutex, Weak};
+use std::time::{Duration, SystemTime, UNIX_EPOCH};
+use std::{env, io, thread};
 
 use kit_process::TemporaryFolder;
 
 use crate::fingerprint::stamp;
+use crate::mentions::CONFIGURATIONS;
+use crate::names::{SYSTEM, wide_folders};
 use crate::observed::{Accesses, Observed};
-use crate::region::Region;
+use crate::scope::{Scope, lock};
 use crate::watch::Watch;
 
 /// The variable through which Python finds the hook.
@@ -28,24 +30,23 @@ const CHANGED: &str = ".changed";
 /// The number of entries of a folder that are searched for a child's output.
 const MAX_SEARCHED: usize = 10_000;
 
-const MODULES: [(&str, &str); 2] = [
-    (
-        "sitecustomize.py",
-        include_str!("../python/sitecustomize.py"),
-    ),
-    (
-        "_reproduce_observer.py",
-        include_str!("../python/_reproduce_observer.py"),
-    ),
-];
+/// The longest wait between two looks for the hook's requests, which often come in bursts.
+const MAX_PAUSE: Duration = Duration::from_millis(16);
+
+/// The hook's package, and the files of the hook.
+const PACKAGE: &str = "_reproduce_observer";
+macro_rules! modules {
+    ($($name:literal)*) => {
+        [$((concat!($name, ".py"), include_str!(concat!("../python/_reproduce_observer/", $name, ".py")))),*]
+    };
+}
+const MODULES: [(&str, &str); 10] = modules!("__init__" "callers" "events" "exits" "handover" "imports" "paths" "reads" "wrappers" "writes");
 
 /// The places of a run that works in a copy of the user's folder. All paths are real.
 #[derive(Debug)]
 pub struct Isolation<'a> {
     /// The folder that holds all runs.
     pub outputs: &'a Path,
-    /// The user's folder.
-    pub root: &'a Path,
     /// The folder whose modules are imported from the copy.
     pub project: &'a Path,
     /// The top of the copy.
@@ -70,7 +71,10 @@ pub struct Observer {
     /// The number of bytes of events that have been read.
     offset: u64,
     began: SystemTime,
-    watch: Option<Watch>,
+    watch: Arc<Mutex<Watch>>,
+    /// The paths that were as runs had left them when it was installed.
+    left: BTreeSet<PathBuf>,
+    scope: Arc<Scope>,
     has_missed_accesses: bool,
     /// The paths about which the hook's events say more than a watch can.
     explained: BTreeSet<OsString>,
@@ -87,7 +91,7 @@ fn list(entries: impl IntoIterator<Item = impl AsRef<OsStr>>) -> Vec<u8> {
 }
 
 /// Returns the paths in a list, each with its latest stamp.
-fn logged(log: &Path) -> BTreeMap<PathBuf, String> {
+pub fn logged(log: &Path) -> BTreeMap<PathBuf, String> {
     let bytes = fs::read(log).unwrap_or_default();
     let entries = bytes.split(|byte| *byte == 0);
     entries.filter_map(split_stamp).collect()
@@ -107,14 +111,46 @@ pub(crate) fn split_stamp(entry: &[u8]) -> Option<(PathBuf, String)> {
     Some((OsStr::from_bytes(path).into(), stamp))
 }
 
+/// Appends bytes to a list. If this fails, the run's record cannot be written either.
+fn append(list: &Path, bytes: &[u8]) {
+    if !bytes.is_empty() {
+        let file = File::options().append(true).create(true).open(list);
+        drop(file.and_then(|mut file| file.write_all(bytes)));
+    }
+}
+
 /// Appends files to a list, with their present stamps.
 fn log<'a>(log: &Path, files: impl Iterator<Item = &'a PathBuf>) {
     let stamped = |file: &PathBuf| OsString::from_iter([stamp(file).as_ref(), file.as_os_str()]);
-    let stamps = list(files.map(stamped));
-    if !stamps.is_empty() {
-        let file = File::options().append(true).create(true).open(log);
-        // If this fails, the run's record cannot be written either.
-        drop(file.and_then(|mut file| file.write_all(&stamps)));
+    append(log, &list(files.map(stamped)));
+}
+
+/// Answers the requests of the hook in `folder` while its watch exists. Each is a link to a path, which is removed as
+/// the answer. If a file cannot be kept, the program goes on waiting until the study stops it.
+fn serve(folder: &Path, scope: &Weak<Scope>, watch: &Weak<Mutex<Watch>>) {
+    let mut pause = MAX_PAUSE / 16;
+    while watch.strong_count() > 0 {
+        for request in fs::read_dir(folder.join("requests"))
+            .into_iter()
+            .flatten()
+            .flatten()
+        {
+            let name = request.file_name().to_string_lossy().into_owned();
+            if let (Some(scope), Some(watch)) = (scope.upgrade(), watch.upgrade())
+                && let (Some((kind, _)), Ok(path)) =
+                    (name.split_once(' '), request.path().read_link())
+                && scope.answer(kind, &path).is_ok()
+            {
+                lock(&watch).cover(&lock(&scope.region));
+                let answer = OsString::from_iter([kind.as_ref(), " ".as_ref(), path.as_os_str()]);
+                append(&folder.join("answered"), &list([&answer]));
+                lock(&scope.answered).insert(answer);
+                drop(fs::remove_file(request.path()));
+                pause = MAX_PAUSE / 32;
+            }
+        }
+        thread::sleep(pause);
+        pause = MAX_PAUSE.min(2 * pause);
     }
 }
 
@@ -136,6 +172,14 @@ fn changed_files(folder: &Path, since: SystemTime) -> Vec<PathBuf> {
         }
     }
     changed
+}
+
+/// Returns whether a file has come into being after some time. Not every file system records more than its last change.
+pub fn is_newer(file: &Path, time: SystemTime) -> bool {
+    let birth = file
+        .metadata()
+        .and_then(|it| it.created().or(it.modified()));
+    birth.is_ok_and(|birth| birth > time)
 }
 
 /// Returns the outside paths that runs have made, and that no other program has written since.
@@ -166,18 +210,21 @@ pub fn prepended(first: &Path, variable: &str) -> OsString {
 
 impl Observer {
     /// Installs the hook in a new `folder`, for one run that works in a copy.
-    pub fn isolated(folder: PathBuf, isolation: &Isolation<'_>) -> io::Result<Self> {
-        fs::create_dir_all(&folder)?;
-        Self::install(folder, "isolated", isolation)
+    pub fn isolated(
+        folder: PathBuf,
+        isolation: &Isolation<'_>,
+        scope: Arc<Scope>,
+    ) -> io::Result<Self> {
+        Self::install(folder, "isolated", isolation, scope)
     }
 
-    /// Installs the hook in a temporary folder, for processes that work in the real path `root` and may write anywhere.
-    pub fn in_place(root: &Path) -> io::Result<Self> {
+    /// Installs the hook in a temporary folder, for processes that work in the program's own folder and may write anywhere.
+    pub fn in_place(scope: Arc<Scope>) -> io::Result<Self> {
+        let root = &scope.root.clone();
         let temporary = TemporaryFolder::new()?;
         let folder = temporary.path().to_owned();
         let isolation = Isolation {
             outputs: &folder,
-            root,
             project: root,
             copy: root,
             directory: root,
@@ -186,24 +233,32 @@ impl Observer {
             in_place: &[],
             began: folder.metadata()?.modified()?,
         };
-        let mut observer = Self::install(folder.clone(), "in-place", &isolation)?;
+        let mut observer = Self::install(folder.clone(), "in-place", &isolation, scope)?;
         observer.temporary = Some(temporary);
         Ok(observer)
     }
 
-    fn install(folder: PathBuf, mode: &str, isolation: &Isolation<'_>) -> io::Result<Self> {
+    fn install(
+        folder: PathBuf,
+        mode: &str,
+        isolation: &Isolation<'_>,
+        scope: Arc<Scope>,
+    ) -> io::Result<Self> {
         let outputs = isolation.outputs;
         let observer = Self {
             folder,
             outputs: outputs.to_owned(),
             offset: 0,
             began: isolation.began,
-            watch: None,
+            watch: Arc::default(),
+            left: left_by_runs(outputs),
+            scope,
             has_missed_accesses: false,
             explained: BTreeSet::new(),
             temporary: None,
         };
 
+        let Self { folder, scope, .. } = &observer;
         let began = isolation.began.duration_since(UNIX_EPOCH);
         let began = began.unwrap_or_default().as_nanos().to_string();
         // The hook unpacks these in the same order.
@@ -214,25 +269,39 @@ impl Observer {
             &outputs.join(CHANGED),
             isolation.originals,
             outputs,
-            isolation.root,
+            &scope.root,
             isolation.project,
             isolation.copy,
             isolation.directory,
         ];
         let in_place = isolation.in_place.iter().chain(isolation.shared);
 
+        fs::create_dir_all(folder.join(PACKAGE))?;
+        fs::create_dir_all(folder.join("requests"))?;
         for (name, bytes) in [
             ("settings", list(settings)),
             ("shared", list(isolation.shared)),
             ("in-place", list(in_place.map(|path| path.join("")))),
             ("made", list(made(outputs))),
-            ("left", list(untouched(&outputs.join(CHANGED)))),
+            ("system", list(SYSTEM.split(' '))),
+            ("wide", list(wide_folders(&scope.root))),
+            ("configurations", list(CONFIGURATIONS)),
+            ("answered", list(&*lock(&scope.answered))),
+            (
+                "sitecustomize.py",
+                include_bytes!("../python/sitecustomize.py").into(),
+            ),
         ] {
-            fs::write(observer.folder.join(name), bytes)?;
+            fs::write(folder.join(name), bytes)?;
         }
         for (name, source) in MODULES {
-            fs::write(observer.folder.join(name), source)?;
+            fs::write(folder.join(PACKAGE).join(name), source)?;
         }
+
+        lock(&observer.watch).cover(&lock(&scope.region));
+        let (folder, scope) = (folder.clone(), Arc::downgrade(scope));
+        let watch = Arc::downgrade(&observer.watch);
+        thread::Builder::new().spawn(move || serve(&folder, &scope, &watch))?;
         Ok(observer)
     }
 
@@ -269,14 +338,9 @@ impl Observer {
         }
     }
 
-    /// Starts to watch the paths that the program mentions.
-    pub fn watch(&mut self, region: Arc<Region>) {
-        self.watch = Watch::start(region);
-    }
-
     /// Returns what is new in the watched paths, apart from what the events of [`Self::read_new`] have explained.
     pub fn read_watched(&mut self) -> Accesses {
-        let accesses = self.watch.as_mut().map(Watch::take).unwrap_or_default();
+        let accesses = lock(&self.watch).take();
         self.unexplained(accesses)
     }
 
@@ -330,7 +394,15 @@ impl Observer {
     /// Reads the events of a run that has ended, and notes the state in which it has left its outside files.
     pub fn finish(mut self) -> Observed {
         let mut observed = self.read_new();
-        observed.add_accesses(self.read_watched());
+        let mut accesses = self.read_watched();
+        // After a run, the study itself lists the folders of its output, which the watches of other runs see.
+        for output in observed.of("folder").chain(observed.of("filled")) {
+            if accesses.written.iter().any(|it| it.starts_with(output)) {
+                accesses.listed.retain(|it| !it.starts_with(output));
+            }
+        }
+        observed.add_accesses(accesses);
+        observed.settle_built(|file| self.left.contains(file) || is_newer(file, self.began));
         if observed.has("writable") || observed.has("saved") {
             let made = logged(&self.outputs.join(WRITTEN));
             observed.settle_writable(|file| {

@@ -4,10 +4,12 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use crate::mentions::{Mentioned, is_wide};
+use crate::names::{is_system, wide_folders};
 
 /// The maximum number of folders that are watched.
 const MAX_FOLDERS: usize = 2000;
+/// The number of new files that an extension of a region lists.
+const MAX_LISTED: usize = 1000;
 /// Python's bytecode cache.
 pub(crate) const BYTECODE: &str = "__pycache__";
 
@@ -20,6 +22,7 @@ pub struct Region {
     pub(crate) files: BTreeSet<PathBuf>,
     /// The links that lead into the region, by their targets.
     pub(crate) links: BTreeMap<PathBuf, BTreeSet<PathBuf>>,
+    new_files: Vec<PathBuf>,
     /// Whether it has too many folders to cover them all.
     pub(crate) is_partial: bool,
 }
@@ -32,19 +35,17 @@ impl Region {
         region
     }
 
-    /// Covers the paths that a program in the real path `root` mentions, apart from folders that many programs use.
-    pub fn of_mentions(
-        mentioned: &Mentioned,
+    /// Covers paths for a program in the real path `root`, apart from wide folders. Returns the first new files.
+    pub(crate) fn extend(
+        &mut self,
+        paths: impl IntoIterator<Item = PathBuf>,
         root: &Path,
         is_excluded: &dyn Fn(&Path) -> bool,
-    ) -> Self {
-        let mut region = Self::default();
-        let paths = mentioned.existing.iter();
-        let folders = paths
-            .filter_map(|path| region.add(path, root, is_excluded))
-            .collect();
-        region.add_trees(folders, root, is_excluded);
-        region
+    ) -> Vec<PathBuf> {
+        let add = |path: PathBuf| self.add(&path, root, is_excluded);
+        let folders = paths.into_iter().filter_map(add).collect();
+        self.add_trees(folders, root, is_excluded);
+        std::mem::take(&mut self.new_files)
     }
 
     /// Adds a file, and the links on the way to a path. Returns the real path of a folder that is to be covered.
@@ -55,7 +56,8 @@ impl Region {
         is_excluded: &dyn Fn(&Path) -> bool,
     ) -> Option<PathBuf> {
         let real = path.canonicalize().ok()?;
-        if is_wide(&real, root)
+        if is_system(&real)
+            || real.is_dir() && wide_folders(root).contains(&real)
             || real
                 .ancestors()
                 .any(|it| is_environment(it) && !root.starts_with(it))
@@ -74,7 +76,9 @@ impl Region {
         if real.is_dir() {
             return Some(real);
         }
-        self.files.insert(real);
+        if self.files.insert(real.clone()) {
+            self.new_files.push(real);
+        }
         None
     }
 
@@ -104,18 +108,22 @@ impl Region {
                     Ok(kind) if kind.is_dir() && !is_environment(&path) && !is_excluded(&path) => {
                         pending.push_back(path);
                     }
+                    Ok(kind) if kind.is_file() && self.new_files.len() < MAX_LISTED => {
+                        self.new_files.push(path);
+                    }
                     _ => {}
                 }
             }
         }
     }
 
-    /// Returns whether a real path is one of its folders, or a file in one that is not hidden.
+    /// Returns whether a real path is one of its files or folders, or in such a folder and not hidden.
     pub fn covers(&self, path: &Path) -> bool {
         let is_hidden = path
             .file_name()
             .is_some_and(|it| it.as_encoded_bytes().starts_with(b"."));
         self.folders.contains(path)
+            || self.files.contains(path)
             || !is_hidden && path.parent().is_some_and(|it| self.folders.contains(it))
     }
 

@@ -6,7 +6,7 @@ use std::ffi::OsStr;
 use std::os::fd::OwnedFd;
 use std::os::unix::ffi::OsStrExt as _;
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex};
 use std::thread;
 use std::time::Duration;
 
@@ -14,6 +14,7 @@ use rustix::fs::inotify::{self, CreateFlags, ReadFlags, Reader, WatchFlags};
 
 use crate::observed::Accesses;
 use crate::region::{BYTECODE, Region};
+use crate::scope::lock;
 
 /// The interval at which events are taken from the kernel, whose queue has a limited length.
 const POLL_INTERVAL: Duration = Duration::from_millis(20);
@@ -24,9 +25,9 @@ const WRITES: ReadFlags = ReadFlags::CREATE
     .union(ReadFlags::MOVED_TO);
 
 /// A watch on a region.
-#[derive(Debug)]
+#[derive(Debug, Default)]
 pub struct Watch {
-    region: Arc<Region>,
+    region: Region,
     /// The watched folders, by watch descriptor.
     folders: BTreeMap<i32, PathBuf>,
     queue: Arc<Mutex<Queue>>,
@@ -54,9 +55,10 @@ enum Author {
     Producer,
 }
 
-#[derive(Debug)]
+#[derive(Debug, Default)]
 struct Queue {
-    inotify: OwnedFd,
+    /// `None` until there is something to watch, since a user may only have few of these.
+    inotify: Option<OwnedFd>,
     /// The first event and all events of each name in the folder with a watch descriptor. An empty name is the folder's.
     events: BTreeMap<(i32, Vec<u8>), [ReadFlags; 2]>,
     has_gaps: bool,
@@ -64,8 +66,9 @@ struct Queue {
 
 impl Queue {
     fn poll(&mut self) {
+        let Some(inotify) = &self.inotify else { return };
         let mut buffer = [std::mem::MaybeUninit::uninit(); 16384];
-        let mut reader = Reader::new(&self.inotify, &mut buffer);
+        let mut reader = Reader::new(inotify, &mut buffer);
         while let Ok(event) = reader.next() {
             self.has_gaps |= event.events().contains(ReadFlags::QUEUE_OVERFLOW);
             let name = event
@@ -77,51 +80,45 @@ impl Queue {
     }
 }
 
-fn lock(queue: &Mutex<Queue>) -> MutexGuard<'_, Queue> {
-    queue.lock().unwrap_or_else(PoisonError::into_inner)
-}
-
 impl Watch {
-    /// Starts watching; `None` if the region is empty, or the system allows no more watches.
-    pub fn start(region: Arc<Region>) -> Option<Self> {
-        if region.folders.is_empty() && region.files.is_empty() {
-            return None;
+    /// Starts to watch a region, which includes the earlier one.
+    pub fn cover(&mut self, region: &Region) {
+        let mut queue = lock(&self.queue);
+        // What has happened beside a watched file until now does not count.
+        queue.poll();
+        queue.events.retain(|(descriptor, name), _| {
+            let folder = self.folders.get(descriptor);
+            folder.is_some_and(|it| self.region.covers(&it.join(OsStr::from_bytes(name))))
+        });
+        queue.has_gaps |= region.is_partial;
+
+        let files = region.files.difference(&self.region.files);
+        let folders = region.folders.difference(&self.region.folders);
+        let mut folders: BTreeSet<&Path> = folders.map(PathBuf::as_path).collect();
+        folders.extend(files.filter_map(|it| it.parent()));
+        if queue.inotify.is_none() && !folders.is_empty() {
+            queue.inotify = inotify::init(CreateFlags::NONBLOCK | CreateFlags::CLOEXEC).ok();
+            let shared = Arc::downgrade(&self.queue);
+            // Without the thread, a full queue is reported as a gap.
+            drop(thread::Builder::new().spawn(move || {
+                while shared.upgrade().map(|queue| lock(&queue).poll()).is_some() {
+                    thread::sleep(POLL_INTERVAL);
+                }
+            }));
         }
-        let inotify = inotify::init(CreateFlags::NONBLOCK | CreateFlags::CLOEXEC).ok()?;
+
         // Only the closing of a file shows whether it was open for writing.
         let flags =
             WatchFlags::CLOSE | WatchFlags::CREATE | WatchFlags::MODIFY | WatchFlags::MOVED_TO;
-
-        let mut has_gaps = region.is_partial;
-        let mut folders = BTreeMap::new();
-        let parents: BTreeSet<&Path> = region.files.iter().filter_map(|it| it.parent()).collect();
-        for folder in region.folders.iter().map(PathBuf::as_path).chain(parents) {
-            match inotify::add_watch(&inotify, folder, flags) {
-                Ok(descriptor) => drop(folders.insert(descriptor, folder.to_owned())),
-                Err(error) => has_gaps |= error == rustix::io::Errno::NOSPC,
+        for folder in folders {
+            let inotify = queue.inotify.as_ref();
+            match inotify.map(|it| inotify::add_watch(it, folder, flags)) {
+                Some(Ok(descriptor)) => drop(self.folders.insert(descriptor, folder.to_owned())),
+                Some(Err(error)) => queue.has_gaps |= error == rustix::io::Errno::NOSPC,
+                None => queue.has_gaps = true,
             }
         }
-
-        let queue = Arc::new(Mutex::new(Queue {
-            inotify,
-            events: BTreeMap::new(),
-            has_gaps,
-        }));
-        let shared = Arc::downgrade(&queue);
-        let poll = move || {
-            while shared.upgrade().map(|queue| lock(&queue).poll()).is_some() {
-                thread::sleep(POLL_INTERVAL);
-            }
-        };
-        // Without the thread, a full queue is reported as a gap.
-        drop(thread::Builder::new().spawn(poll));
-        Some(Self {
-            region,
-            folders,
-            queue,
-            files: BTreeMap::new(),
-            listed: BTreeSet::new(),
-        })
+        self.region.clone_from(region);
     }
 
     /// Returns what is new since the last call.
@@ -165,8 +162,7 @@ impl Watch {
         accesses: &mut Accesses,
     ) {
         let mut path = folder.join(name);
-        let is_covered = self.region.folders.contains(folder) && !name.as_bytes().starts_with(b".");
-        if name.is_empty() || !is_covered && !self.region.files.contains(&path) {
+        if name.is_empty() || !self.region.covers(&path) {
             return;
         }
 

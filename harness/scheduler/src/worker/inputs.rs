@@ -87,14 +87,14 @@ impl Program {
     }
 
     /// Returns a test for the real paths that the harness itself writes in the worker's folder.
-    pub(super) fn real_outputs(&self) -> impl Fn(&Path) -> bool {
+    pub(super) fn real_outputs(&self) -> impl Fn(&Path) -> bool + use<> {
+        let (folder, is_output) = (self.folder.clone(), Arc::clone(&self.is_output.0));
         let real = self.folder.canonicalize().unwrap_or_default();
         move |path| {
             let name = path.strip_prefix(&real).unwrap_or(Path::new(""));
             let mut parts = name.ancestors().filter(|part| *part != Path::new(""));
             // The first report adds `docs`. The filter knows the project by the path that it was opened with.
-            name == Path::new("docs")
-                || parts.any(|part| (self.is_output.0)(&self.folder.join(part)))
+            name == Path::new("docs") || parts.any(|part| is_output(&folder.join(part)))
         }
     }
 

@@ -57,7 +57,7 @@ const INVALID_ANSWER: &str = "the worker's answer is not valid";
 type IsOutput = dyn Fn(&Path) -> bool + Send + Sync + RefUnwindSafe + UnwindSafe;
 
 /// Recognises the files and folders that the harness itself writes.
-struct OutputFilter(Box<IsOutput>);
+struct OutputFilter(Arc<IsOutput>);
 
 impl fmt::Debug for OutputFilter {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -130,7 +130,7 @@ impl Program {
             slug,
             folder,
             worker,
-            is_output: OutputFilter(is_output),
+            is_output: OutputFilter(is_output.into()),
             sources,
             datasets: Mutex::default(),
             idle: Mutex::default(),
@@ -337,7 +337,7 @@ impl Program {
 
     /// Starts a process, unless the sources have changed since the command began.
     fn start(&self) -> Result<Process, RequestError> {
-        let now = Sources::read(&self.folder, &self.worker, &self.is_output.0)
+        let now = Sources::read(&self.folder, &self.worker, &*self.is_output.0)
             .map_err(RequestError::cannot_start)?;
         if let Ok((before, _)) = &self.sources
             && before.digest != now.digest

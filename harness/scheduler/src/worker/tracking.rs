@@ -7,8 +7,8 @@ use std::sync::{Arc, Mutex};
 
 use harness_core::Cell;
 use kit_tracker::{
-    Accesses, LEVELS, Ledger, Mentioned, Mentions, Observed, Observer, Region, Watch,
-    copied_variables, expanded_variables, name_from, named_variables,
+    Accesses, Ledger, Mentions, Observed, Observer, Region, Scope, Watch, copied_variables,
+    name_from, named_variables,
 };
 
 use super::Program;
@@ -38,7 +38,7 @@ struct Batch {
     ledger: Ledger,
     observer: Observer,
     /// The watch on the worker's own folder. The observer has that on the other paths that it mentions.
-    watch: Option<Watch>,
+    watch: Watch,
     /// The variables that the worker's text names, until the first cell has ended.
     stated: Observed,
     /// The missing files that it names. It may have looked for those that it has not made by the end.
@@ -83,14 +83,11 @@ impl Program {
             return Ok(());
         };
 
-        let mut observer = Observer::in_place(&root)
-            .map_err(|error| StoreError::write(&std::env::temp_dir(), &error))?;
-        let mut covered: BTreeSet<PathBuf> =
-            [store, datasets, &root.join("paper.toml"), observer.folder()]
-                .into_iter()
-                .filter_map(|path| path.canonicalize().ok())
-                .filter(|path| !root.starts_with(path))
-                .collect();
+        let mut covered: BTreeSet<PathBuf> = [store, datasets, &root.join("paper.toml")]
+            .into_iter()
+            .filter_map(|path| path.canonicalize().ok())
+            .filter(|path| !root.starts_with(path))
+            .collect();
         // The user's own data must not outdate the cells that do not name it.
         let values = jobs.iter().flat_map(|job| job.cell.axes.iter());
         let named: BTreeSet<_> = values
@@ -101,25 +98,27 @@ impl Program {
         let (named, outside): (Vec<_>, Vec<_>) = named.partition(|path| path.starts_with(&root));
         covered.extend(outside.into_iter().filter(|path| path.is_file()));
 
-        let is_output = self.real_outputs();
-        let is_excluded = |path: &Path| {
+        let (is_output, skipped) = (self.real_outputs(), covered.clone());
+        let is_excluded = move |path: &Path| {
             // A folder with a manifest is another paper.
-            path.ancestors().any(|it| covered.contains(it))
+            path.ancestors().any(|it| skipped.contains(it))
                 || path.join("paper.toml").is_file()
                 || is_output(path)
         };
         let own = Region::of_folder(&root, &is_excluded);
-        let mentioned = self.mentions(&root, jobs);
-        let missing = mentioned
-            .missing
+        let watched = own.clone();
+        let is_excluded = move |path: &Path| watched.covers(path) || is_excluded(path);
+        let scope = Scope::new(&root, vec![root.clone()], is_excluded, |_, _| Ok(()));
+        let missing = scope.add(self.mentions(&root, jobs)).unwrap_or_default();
+        let missing = missing
             .iter()
             .filter_map(|path| Some(path.parent()?.canonicalize().ok()?.join(path.file_name()?)));
         let missing = missing.collect();
-        let mentioned = Region::of_mentions(&mentioned, &root, &|path| {
-            own.covers(path) || is_excluded(path)
-        });
-        let watch = Watch::start(Arc::new(own));
-        observer.watch(Arc::new(mentioned));
+        let observer = Observer::in_place(Arc::new(scope))
+            .map_err(|error| StoreError::write(&std::env::temp_dir(), &error))?;
+        covered.extend(observer.folder().canonicalize());
+        let mut watch = Watch::default();
+        watch.cover(&own);
 
         *lock(&self.tracker.batch) = Some(Batch {
             root,
@@ -141,18 +140,17 @@ impl Program {
     /// Returns the variables that the worker's command and sources read unseen.
     fn stated_variables(&self) -> Observed {
         let mut stated = Observed::default();
-        expanded_variables(&self.worker.command.join("\n"))
-            .for_each(|name| stated.add_variable(name));
+        stated.add_command(&self.worker.command.join("\n"));
         let files = self.sources.iter().flat_map(|(sources, _)| sources.paths());
         for name in files.flat_map(|file| [named_variables(file), copied_variables(file)].concat())
         {
-            stated.add_variable(&name);
+            stated.add("variable", name.into());
         }
         stated
     }
 
     /// Returns the paths that the worker's command, manifest and sources mention for some cells.
-    fn mentions(&self, root: &Path, jobs: &[Job]) -> Mentioned {
+    fn mentions(&self, root: &Path, jobs: &[Job]) -> Mentions {
         let mut mentions = Mentions::default();
         mentions.add_command(&self.worker.command);
         mentions.add_file(&root.join("paper.toml"));
@@ -167,9 +165,7 @@ impl Program {
         for (axis, values) in &axes {
             mentions.fill(axis, values);
         }
-
-        let bases: Vec<&Path> = root.ancestors().take(LEVELS + 1).collect();
-        mentions.resolve(root, &bases)
+        mentions
     }
 
     /// Records what has been read until the end of a cell.
@@ -197,7 +193,7 @@ impl Program {
     /// Returns all new events. The first cell of a kind shows which documents the worker reads.
     fn take_events(&self, batch: &mut Batch, is_first: bool) -> Observed {
         // The hook reports a use before it happens, so it has explained whatever the watches have seen until now.
-        let own = batch.watch.as_mut().map(Watch::take).unwrap_or_default();
+        let own = batch.watch.take();
         let mentioned = batch.observer.read_watched();
         let mut observed = batch.observer.read_new();
         observed.merge(std::mem::take(&mut batch.stated));
@@ -260,7 +256,7 @@ impl Program {
 
         let mut observed = self.take_events(&mut batch, false);
         for file in batch.missing.drain(..).filter(|file| !file.exists()) {
-            observed.add_look(file);
+            observed.add("looked", file);
         }
         self.record(&mut batch, observed);
         batch.ledger.settle();

@@ -6,11 +6,12 @@
 use std::path::Path;
 
 use harness_scheduler::source::Task;
+use kit_tracker::fingerprint::installed;
 
 use super::Script;
 use super::recheck::saved_runs;
 use crate::run_folder::{RunFolder, RunRecord};
-use crate::workspace::{Inputs, NAMES, stamp, variable, variable_name};
+use crate::workspace::{Inputs, NAMES, variable, variable_name};
 
 /// Returns whether a file belongs to an installed Python package.
 fn is_installed(file: &Path) -> bool {
@@ -62,7 +63,7 @@ impl Script {
             for (name, old) in hints.iter_mut().filter(|(_, old)| !old.starts_with(NAMES)) {
                 *old = match variable_name(name, old) {
                     Some(name) => variable(name).1,
-                    None => stamp(&self.listing.root.join(name)),
+                    None => installed(&self.listing.root.join(name), old),
                 };
             }
             hints.extend(seen.clone());

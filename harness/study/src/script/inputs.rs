@@ -6,14 +6,14 @@ use std::path::{Path, PathBuf};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use harness_scheduler::source::matches_pattern;
-use kit_tracker::fingerprint::link;
+use kit_tracker::fingerprint::{installed, link};
 use kit_tracker::{Observed, expanded_variables, named_variables, observer};
 
 use super::Script;
 use super::baseline::SHARED;
 use crate::run_folder::{Call, RunFolder};
 use crate::workspace::{
-    ABSENT, Inputs, LEFT, NAMES, has_extension, is_code, is_current, is_lookup, stamp, variable,
+    ABSENT, Inputs, LEFT, NAMES, has_extension, is_code, is_current, is_lookup, variable,
     variable_name,
 };
 
@@ -143,7 +143,7 @@ impl Script {
         let mut hints: Inputs = hinted.chain([observer::VARIABLE]).map(variable).collect();
         for file in observed.of("hint").chain(observed.of("package")) {
             if !observed.has_written(file) && !observed.made.contains(file) {
-                hints.insert(self.listing.name_of(file), stamp(file));
+                hints.insert(self.listing.name_of(file), installed(file, ""));
             }
         }
         hints.retain(|name, _| !read.contains_key(name));

@@ -3,12 +3,12 @@
 use std::collections::BTreeSet;
 use std::fs::{self, File};
 use std::io;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::process::Stdio;
+use std::sync::Arc;
 use std::time::{Duration, UNIX_EPOCH};
 
 use harness_scheduler::source::now;
-use harness_study_core::Study;
 use kit_process::{Group, cannot_start, prepared};
 use kit_tracker::observer::Isolation;
 use kit_tracker::{Observed, Observer};
@@ -16,7 +16,7 @@ use kit_tracker::{Observed, Observer};
 use super::devices::{self, Slot};
 use super::inputs::ListedFolders;
 use super::leftovers::Attempt;
-use super::originals::Loss;
+use super::mentions::Mentioned;
 use super::shared::{SharedFiles, file_time};
 use super::{Callbacks, Script, git};
 use crate::failure::Failure;
@@ -28,6 +28,8 @@ const POLLS_PER_LOOK: u64 = 10;
 /// The folder of a run that holds its copy of the script's folder.
 pub(super) const COPY: &str = "files";
 pub(super) const CROWDED: &str = "A run failed beside other runs and then succeeded alone, so its second result counts. Fewer `--jobs` avoid such repeats.";
+const REFUSED: &str =
+    "is unharmed, but the script tried to overwrite or delete it, and was stopped";
 const UNOBSERVED: &str = "The script's Python cannot be traced, so your files at absolute paths are not protected, and its reads there are not tracked. Tracing needs Python 3.6 or later, and no colon in the path of the study's folder.";
 const TRUNCATED: &str = "Runs look for too many files to track them all. After changing such data, run `reproduce clean`.";
 const PARTLY_TRACED: &str = "Some runs are not fully traced, so a change of their files or variables can go unnoticed. After one, run `reproduce clean`.";
@@ -128,8 +130,8 @@ impl Script {
         self.check_current()?;
         self.state().started.insert(run.0.clone());
 
-        // The inputs, and the files with a kept copy, that have changed in earlier starts.
-        let mut suspects = [Inputs::new(), Inputs::new()];
+        // The inputs that have changed in earlier starts.
+        let mut suspects = Inputs::new();
         // Each new start has one more path, private copy or suspect, so this ends.
         loop {
             if run.0.exists() {
@@ -149,37 +151,6 @@ impl Script {
         }
     }
 
-    /// Says what happened to a file of the user's during a run. Fails if one was overwritten or edited, or on an interrupt.
-    fn report_loss(
-        &self,
-        loss: Option<&Loss>,
-        run: &RunFolder,
-        call: &Call,
-        callbacks: Callbacks<'_>,
-    ) -> Result<(), Failure> {
-        let mut kept = self.originals.replaced_unrelated();
-        if let Some(Loss::Unclear { file, copy }) = loss {
-            kept.push((file.clone(), copy.clone()));
-        }
-        for (file, copy) in kept {
-            let notice = kept_notice(&relative(&file, &self.listing.root), &copy);
-            self.warn_once(&notice, callbacks);
-        }
-        if loss.is_none() {
-            self.note_mentioned_output(run, call);
-        }
-        (callbacks.stop)()?;
-
-        match loss {
-            Some(Loss::Restored(file)) => {
-                let failure = restored(&self.study, &relative(file, &self.listing.root));
-                Err(self.with_details(failure, run, call))
-            }
-            Some(Loss::Edited(file)) => Err(edited(&self.listing.name_of(file))),
-            _ => Ok(()),
-        }
-    }
-
     /// Starts the script once. Returns `None` if it must start again, because its copy proved insufficient
     /// or its data changed.
     fn start(
@@ -187,7 +158,7 @@ impl Script {
         run: &RunFolder,
         call: &Call,
         omitted: &BTreeSet<String>,
-        [suspects, lost]: &mut [Inputs; 2],
+        suspects: &mut Inputs,
         slot: &Slot<'_>,
         callbacks: Callbacks<'_>,
     ) -> Result<Option<Attempt>, Failure> {
@@ -200,7 +171,9 @@ impl Script {
 
         let workspace = Workspace::new(&self.listing, &used, &run.0.join(COPY), &is_omitted)?;
         let shared = SharedFiles::before(self, run, call, &workspace)?;
-        let observer = self.observer(run, call)?;
+        let mentioned = self.prepare_mentioned(run, call)?;
+        let watching = mentioned.originals.watching.read();
+        let observer = self.observer(run, call, &mentioned)?;
         let announce = || observer.announce_failure(|| self.warn_once(UNOBSERVED, callbacks));
         announce();
 
@@ -210,7 +183,9 @@ impl Script {
             let mut written = used
                 .iter()
                 .filter(|(_, provision)| provision.is_written_file());
-            !workspace.missed().is_empty() || written.any(|(name, _)| workspace.has_followed(name))
+            mentioned.originals.failure.get().is_some()
+                || !workspace.missed().is_empty()
+                || written.any(|(name, _)| workspace.has_followed(name))
         };
         let mut leader = 0;
         let ending = self
@@ -235,10 +210,12 @@ impl Script {
         let missed = workspace.missed();
         let mut observed = observer.finish();
         observed.add_success(leader);
-        let loss = self.originals.check(&observed, lost)?;
+        drop(watching);
+        let intact = self.check_originals(&mentioned, &observed, run, callbacks);
         // Even an interrupted run must note what it wrote, or that would later look like an edit.
         let outside = shared.after(&observed, suspects);
-        self.report_loss(loss.as_ref(), run, call, callbacks)?;
+        (callbacks.stop)()?;
+        intact.map_err(|failure| self.with_details(failure, run, call))?;
 
         if !missed.is_empty() {
             return self.provide_missed(&missed, run, callbacks).map(|()| None);
@@ -252,11 +229,8 @@ impl Script {
             return Ok(None);
         }
         if let Some(file) = observed.of("refused").next() {
-            let failure = refused(&self.study, &relative(file, &self.listing.root));
+            let failure = self.protected(file, REFUSED);
             return Err(self.with_details(failure, run, call));
-        }
-        if loss.is_some() {
-            return Ok(None);
         }
         let Some((mut inputs, mut notes)) = outside? else {
             callbacks.progress.notice(&restart_notice(suspects));
@@ -297,31 +271,40 @@ impl Script {
         }))
     }
 
-    fn observer(&self, run: &RunFolder, call: &Call) -> io::Result<Observer> {
-        let began = self.state().began.unwrap_or(UNIX_EPOCH);
+    /// Returns the real paths that a run may overwrite.
+    pub(super) fn unprotected(&self, call: &Call) -> Vec<PathBuf> {
         let mut shared = self.listing.shared.clone();
         if self.is_shared(&call.results) {
             let results = glob(&self.listing.root, &call.results);
             shared.extend(results.iter().filter_map(|file| file.canonicalize().ok()));
         }
+        shared
+    }
 
+    fn observer(
+        &self,
+        run: &RunFolder,
+        call: &Call,
+        mentioned: &Mentioned,
+    ) -> io::Result<Observer> {
         let listing = &self.listing;
         let copy = run.0.join(COPY);
         let real = |name| listing.root.join(name).canonicalize().ok();
         let isolation = Isolation {
             outputs: run.outputs(),
-            root: &listing.root,
             project: listing.project(),
             copy: &copy,
             directory: &listing.directory(&copy),
-            originals: self.originals.folder(run.outputs(), began),
-            shared: &shared,
+            originals: &mentioned.originals.journal.folder,
+            shared: &self.unprotected(call),
             in_place: &listing.in_place.iter().filter_map(real).collect::<Vec<_>>(),
-            began,
+            began: self.state().began.unwrap_or(UNIX_EPOCH),
         };
-        let mut observer = Observer::isolated(run.0.join("observer"), &isolation)?;
-        observer.watch(self.prepare_mentioned(run, call, &shared, began)?);
-        Ok(observer)
+        Observer::isolated(
+            run.0.join("observer"),
+            &isolation,
+            Arc::clone(&mentioned.scope),
+        )
     }
 
     /// Starts the script in `directory`, with its output going to the run's log.
@@ -438,27 +421,4 @@ pub(super) fn relative(file: &Path, root: &Path) -> String {
         }
     }
     String::new()
-}
-
-fn kept_notice(name: &str, copy: &Path) -> String {
-    format!(
-        "`{name}` changed during a run; its earlier contents are in `{}`",
-        copy.display()
-    )
-}
-
-fn restored(study: &Study, name: &str) -> Failure {
-    Failure::fatal(format!(
-        "the script overwrote or deleted your file `{name}`, which has been restored; let it write under `{{out}}` \
-         instead of an absolute path, or {} to allow it; that key also takes a folder",
-        study.how_to_share(name)
-    ))
-}
-
-fn refused(study: &Study, name: &str) -> Failure {
-    Failure::fatal(format!(
-        "the script tried to overwrite or delete your file `{name}`, and was stopped; let it write under `{{out}}` \
-         instead of an absolute path, or {} to allow it; that key also takes a folder",
-        study.how_to_share(name)
-    ))
 }

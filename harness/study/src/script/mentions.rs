@@ -2,142 +2,141 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;
-use std::os::unix::fs::MetadataExt as _;
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, Mutex, OnceLock, PoisonError};
-use std::time::SystemTime;
+use std::sync::Arc;
+use std::time::UNIX_EPOCH;
 
-use kit_tracker::{Mentions, Region, observer};
+use kit_tracker::{Contact, Mentions, Observed, Scope, lock, observer};
 
-use super::Script;
+use super::launch::relative;
+use super::originals::Originals;
+use super::{Callbacks, Script};
+use crate::failure::Failure;
 use crate::run_folder::{Call, RunFolder};
-use crate::workspace::{has_extension, is_code, modified};
+use crate::workspace::is_code;
 
-/// The extensions of the other files that are searched for paths.
-const CONFIGURATIONS: [&str; 8] = ["cfg", "conf", "env", "ini", "json", "toml", "yaml", "yml"];
-
-/// What the script's files mention.
+/// The command's originals, once a run has needed them, and what is known for each set of absolute paths in a command.
 #[derive(Debug, Default)]
 pub(super) struct Survey {
-    in_named_code: OnceLock<Mentions>,
-    /// The paths for each set of absolute paths in a run's command. Listing a watched folder again would look like a
-    /// listing by the other runs.
-    anywhere: Mutex<BTreeMap<Mentions, MentionedPaths>>,
+    pub(super) originals: Option<Arc<Originals>>,
+    mentioned: BTreeMap<Mentions, Mentioned>,
 }
 
-/// The region to watch, and the data files that are named in it.
+/// The paths outside its copy that a run may use.
 #[derive(Clone, Debug)]
-struct MentionedPaths {
-    region: Arc<Region>,
-    files: Vec<PathBuf>,
-}
-
-/// Returns whether a file is code or an executable, which runs do not overwrite.
-fn is_program(file: &Path) -> bool {
-    let is_executable = file.metadata().is_ok_and(|it| it.mode() & 0o100 != 0);
-    let has_no_type =
-        file.extension().is_none() || file.parent().is_some_and(|it| it.ends_with("bin"));
-    is_code(file) || is_executable && has_no_type
-}
-
-/// Returns the absolute paths in a run's command. Relative ones lead into its copy.
-fn in_command(call: &Call) -> Mentions {
-    let mut mentions = Mentions::default();
-    mentions.add_command(&call.arguments);
-    mentions.only_absolute()
+pub(super) struct Mentioned {
+    pub(super) scope: Arc<Scope>,
+    pub(super) originals: Arc<Originals>,
+    /// The real paths that the command, or the code that it names, spells out.
+    spelt: BTreeSet<PathBuf>,
 }
 
 impl Script {
-    /// Keeps the originals of the files that a run mentions, unless they are `shared`. Returns the region to watch.
+    /// Keeps the originals of the files that a run mentions, unless they are `shared`.
     pub(super) fn prepare_mentioned(
         &self,
         run: &RunFolder,
         call: &Call,
-        shared: &[PathBuf],
-        began: SystemTime,
-    ) -> io::Result<Arc<Region>> {
-        let anywhere = self.mentioned_anywhere(run, call);
-        let mut files = self.mentioned_files(run, call);
-        let mut elsewhere = anywhere.files;
-        elsewhere.retain(|file| !files.contains(file));
-        self.originals.mark_unrelated(&elsewhere);
-
-        // The files that the script names itself come first, because the number of copies is limited.
-        files.extend(elsewhere);
-        if !files.is_empty() {
-            let left = observer::left_by_runs(run.outputs());
-            files.retain(|file| {
-                !left.contains(file) && !shared.iter().any(|it| file.starts_with(it))
-            });
-            self.originals.keep(&files, run.outputs(), began)?;
+    ) -> Result<Mentioned, Failure> {
+        // Relative paths lead into the run's copy.
+        let mut in_command = Mentions::default();
+        in_command.add_command(&call.arguments);
+        let in_command = in_command.only_absolute();
+        let began = self.state().began.unwrap_or(UNIX_EPOCH);
+        let mut survey = lock(&self.survey);
+        if let Some(known) = survey.mentioned.get(&in_command) {
+            return Ok(known.clone());
         }
-        Ok(anywhere.region)
-    }
+        let originals = match &survey.originals {
+            Some(originals) => Arc::clone(originals),
+            None => survey
+                .originals
+                .insert(Arc::new(Originals::new(run.outputs(), began)?))
+                .clone(),
+        };
 
-    /// Returns what the command, or any of the code and configuration files in the script's folder, mentions.
-    fn mentioned_anywhere(&self, run: &RunFolder, call: &Call) -> MentionedPaths {
-        let mut known = self
-            .survey
-            .anywhere
-            .lock()
-            .unwrap_or_else(PoisonError::into_inner);
-        let paths = known
-            .entry(in_command(call))
-            .or_insert_with_key(|in_command| {
-                let root = &self.listing.root;
-                let mut mentions = in_command.clone();
-                for name in &self.listing.copied {
-                    if is_code(name) || has_extension(name, &CONFIGURATIONS) {
-                        mentions.add_file(&root.join(name));
-                    }
-                }
-                let mentioned = mentions.resolve(root, &[]);
-                let is_excluded = |path: &Path| self.is_covered(path, run);
-                MentionedPaths {
-                    region: Arc::new(Region::of_mentions(&mentioned, root, &is_excluded)),
-                    files: self.data_files(&mentioned.existing, run),
-                }
-            });
-        paths.clone()
-    }
-
-    /// Notes the mentioned files that are newer than the command, so that later runs may overwrite them.
-    pub(super) fn note_mentioned_output(&self, run: &RunFolder, call: &Call) {
-        let began = self.state().began;
-        let files = self.mentioned_files(run, call).into_iter();
-        observer::note_left(
-            run.outputs(),
-            &files.filter(|it| modified(it) > began).collect(),
-        );
-    }
-
-    /// Returns the real paths of the data files that the command, or the code that it names, mentions.
-    fn mentioned_files(&self, run: &RunFolder, call: &Call) -> Vec<PathBuf> {
-        let root = &self.listing.root;
-        let mut mentions = in_command(call);
-        mentions.extend(self.survey.in_named_code.get_or_init(|| {
-            let mut mentions = Mentions::default();
-            self.named_code
-                .keys()
-                .for_each(|name| mentions.add_file(&root.join(name)));
-            mentions
-        }));
-
-        self.data_files(&mentions.resolve(root, &[]).existing, run)
-    }
-
-    /// Returns the real paths of those that are data files.
-    fn data_files(&self, paths: &BTreeSet<PathBuf>, run: &RunFolder) -> Vec<PathBuf> {
-        paths
-            .iter()
-            .filter_map(|path| path.canonicalize().ok())
-            .filter(|file| file.is_file() && !is_program(file) && !self.is_covered(file, run))
-            .collect()
-    }
-
-    /// Returns whether a real path is in the cache, or in `shared`, on all of which every run depends.
-    fn is_covered(&self, path: &Path, run: &RunFolder) -> bool {
+        // Every run depends on all of `shared`.
         let store = run.outputs().parent().unwrap_or(run.outputs());
-        path.starts_with(store) || self.listing.shared.iter().any(|it| path.starts_with(it))
+        let mut covered = self.unprotected(call);
+        covered.extend([store.to_owned(), originals.journal.folder.clone()]);
+        let is_covered = move |path: &Path| covered.iter().any(|it| path.starts_with(it));
+        let (kept, is_excluded) = (Arc::clone(&originals), is_covered.clone());
+        let keep = move |file: &Path, contact| -> io::Result<()> {
+            if is_covered(file) {
+                Ok(())
+            } else {
+                kept.keep(file, contact)
+            }
+        };
+        let spelt = self.spelt_paths(&in_command);
+        let named = spelt.iter().try_for_each(|file| keep(file, Contact::Named));
+
+        let root = &self.listing.root;
+        let scope = Arc::new(Scope::new(root, Vec::new(), is_excluded, keep));
+        let mut mentions = in_command.clone();
+        let files = self.listing.copied.iter().map(|name| root.join(name));
+        mentions.add_configurations(files.clone());
+        files
+            .filter(|it| is_code(it))
+            .for_each(|it| mentions.add_file(&it));
+        let mentioned = Mentioned {
+            scope,
+            originals,
+            spelt,
+        };
+        if named.and_then(|()| mentioned.scope.add(mentions)).is_err()
+            && let Some((file, reason)) = mentioned.originals.failure.get()
+        {
+            return Err(self.protected(file, reason));
+        }
+        survey.mentioned.insert(in_command, mentioned.clone());
+        Ok(mentioned)
+    }
+
+    fn spelt_paths(&self, in_command: &Mentions) -> BTreeSet<PathBuf> {
+        let root = &self.listing.root;
+        let mut mentions = in_command.clone();
+        self.named_code
+            .keys()
+            .for_each(|name| mentions.add_file(&root.join(name)));
+        let paths = mentions.resolve(root, &[]).spelt;
+        paths.iter().flat_map(|path| path.canonicalize()).collect()
+    }
+
+    /// Says what has happened to the user's files during a run. Fails if the run may have destroyed one.
+    pub(super) fn check_originals(
+        &self,
+        mentioned: &Mentioned,
+        observed: &Observed,
+        run: &RunFolder,
+        callbacks: Callbacks<'_>,
+    ) -> Result<(), Failure> {
+        let Mentioned {
+            originals, spelt, ..
+        } = mentioned;
+        let commands: Vec<_> = lock(&self.survey).mentioned.keys().cloned().collect();
+        let alone = originals.watching.try_write();
+        let (notices, loss) = originals.check(observed, spelt, alone.is_ok());
+        notices
+            .iter()
+            .for_each(|text| self.warn_once(text, callbacks));
+
+        // Later runs may overwrite the files that have appeared at the paths which the script spells out.
+        for command in commands.iter().filter(|_| alone.is_ok()) {
+            let mut files = self.spelt_paths(command);
+            files.retain(|file| file.is_file() && originals.is_output(file));
+            observer::note_left(run.outputs(), &files);
+        }
+        loss.map_or(Ok(()), |(file, reason)| Err(self.protected(&file, &reason)))
+    }
+
+    /// Returns the failure of a run that has endangered one of the user's files.
+    pub(super) fn protected(&self, file: &Path, reason: &str) -> Failure {
+        let name = relative(file, &self.listing.root);
+        Failure::fatal(format!(
+            "your file `{name}` {reason}. Let the script write under `{{out}}` instead of an absolute path, or {} to \
+             allow it; that key also takes a folder",
+            self.study.how_to_share(&name)
+        ))
     }
 }

@@ -1,242 +1,233 @@
-//! Keeps the contents of the user's files that a script mentions, because compiled code overwrites them unseen.
-//!
-//! The hook adds the files that the script passes to a package. A copy has its file's path below the command's folder
-//! of originals, and its time of modification.
+//! Decides which of the user's files get a copy, because compiled code overwrites files unseen, and reports changes.
 
-use std::collections::BTreeSet;
-use std::fs::{self, File};
+use std::collections::{BTreeMap, BTreeSet};
+use std::env;
+use std::fs::File;
 use std::io::{self, Read as _};
+use std::os::unix::fs::MetadataExt as _;
 use std::path::{Path, PathBuf};
-use std::sync::{Mutex, MutexGuard, OnceLock, PoisonError};
-use std::time::SystemTime;
+use std::sync::{Mutex, OnceLock, RwLock};
+use std::time::{SystemTime, UNIX_EPOCH};
 
-use kit_tracker::Observed;
-use walkdir::WalkDir;
+use harness_core::shell::quoted;
+use kit_tracker::observer::{is_newer, left_by_runs};
+use kit_tracker::{Contact, Observed, lock};
+use rustix::fs::{Access, access};
 
-use crate::workspace::{Inputs, has_extension, modified, stamp};
+use super::journal::{Fate, Journal, abandoned, lasting};
+use crate::failure::Failure;
+use crate::workspace::{is_code, modified, stamp};
 
-/// The folder, beside those of the runs, with the originals of each command.
-const FOLDER: &str = "originals";
-/// The most that is copied for one run before it starts. The hook has the same limits.
+/// The most bytes that are copied of the files that runs name, and again of those that are only nearby.
 const MAX_BYTES: u64 = 256 << 20;
+/// The number of nearby files that are copied. The hook limits the others.
 const MAX_FILES: usize = 100;
-/// The extensions of a copy that is being made, and of the version that a restored file had.
-const PARTIAL: &str = "partial";
-const REPLACED: &str = "replaced";
-/// The start of a database, which a program updates without losing its rows.
-const DATABASE: &[u8] = b"SQLite format 3\0";
 
-/// The copies that one command keeps. On drop, those of unchanged files are removed.
-#[derive(Debug, Default)]
+/// The user's files that the runs of one command have come near.
+#[derive(Debug)]
 pub(super) struct Originals {
-    folder: OnceLock<PathBuf>,
-    /// The files that runs have proved to overwrite.
-    overwritten: Mutex<BTreeSet<PathBuf>>,
-    /// The files that only other code or a configuration file mentions.
-    unrelated: Mutex<BTreeSet<PathBuf>>,
+    pub(super) journal: Journal,
+    began: SystemTime,
+    /// The files that were as earlier runs had left them.
+    left: BTreeSet<PathBuf>,
+    /// The folders in which an earlier command has already reported a change.
+    disputed: BTreeSet<PathBuf>,
+    state: Mutex<State>,
+    /// The file that could not be copied, with the reason for stopping.
+    pub(super) failure: OnceLock<(PathBuf, String)>,
+    /// The lock that each run shares while it watches files. It would see the study read them.
+    pub(super) watching: RwLock<()>,
 }
 
-/// A file that has lost its contents during a run.
-pub(super) enum Loss {
-    /// The script has overwritten it, and it has been restored.
-    Restored(PathBuf),
-    /// It has changed, perhaps through the user, and only its copy has the earlier contents.
-    Edited(PathBuf),
-    /// Only another start can show who has changed it.
-    Unclear { file: PathBuf, copy: PathBuf },
+#[derive(Debug, Default)]
+struct State {
+    /// The stamp with which each file was last intact; `None` once it has changed.
+    stamps: BTreeMap<PathBuf, Option<String>>,
+    /// The number and the bytes of the copies for each kind of contact.
+    used: [(usize, u64); 3],
+    notices: Vec<String>,
+}
+
+/// Returns whether a file is code or an executable, which runs do not overwrite.
+fn is_program(file: &Path) -> bool {
+    let is_executable = file.metadata().is_ok_and(|it| it.mode() & 0o100 != 0);
+    let has_no_type =
+        file.extension().is_none() || file.parent().is_some_and(|it| it.ends_with("bin"));
+    is_code(file) || is_executable && has_no_type
+}
+
+/// Returns whether a file is a database, which runs may update.
+fn is_database(file: &Path) -> bool {
+    let mut start = [0; 15];
+    let read = File::open(file).and_then(|mut it| it.read_exact(&mut start));
+    read.is_ok() && start == *b"SQLite format 3"
+}
+
+/// Says what has happened to a file, unless it is intact.
+fn notice(file: &Path, fate: &Fate, journal: &Journal) -> Option<String> {
+    let (name, copy) = (file.display(), journal.copy_of(file));
+    Some(match fate {
+        Fate::Intact => return None,
+        Fate::Restored(version) => format!(
+            "`{name}` has been restored; the version that a run saved is in `{}`",
+            version.display()
+        ),
+        Fate::Changed if copy.exists() => format!(
+            "`{name}` changed while a study ran; its earlier contents are in `{}`, until you delete that copy",
+            copy.display()
+        ),
+        Fate::Changed => {
+            format!("`{name}` changed while a study ran, and was beyond the limits on copies")
+        }
+    })
+}
+
+/// Settles the journals of earlier commands. Returns the files that are not intact, each with a notice, the latest first.
+pub(super) fn settle_earlier(outputs: &Path) -> Vec<(PathBuf, String)> {
+    let mut journals: Vec<_> = abandoned(outputs).collect();
+    journals.sort_by(|a, b| b.folder.cmp(&a.folder));
+    let files = journals
+        .iter()
+        .flat_map(|it| it.files().into_iter().map(move |file| (file, it)));
+    files
+        .filter_map(|(file, it)| notice(&file, &it.settle(&file), it).map(|text| (file, text)))
+        .collect()
 }
 
 impl Originals {
-    /// Returns the folder of the copies.
-    pub(super) fn folder(&self, outputs: &Path, began: SystemTime) -> &Path {
-        let time = began
-            .duration_since(SystemTime::UNIX_EPOCH)
-            .unwrap_or_default();
-        let name = format!("{}-{}", time.as_secs(), std::process::id());
-        self.folder.get_or_init(|| outputs.join(FOLDER).join(name))
-    }
-
-    /// Copies those of some real paths that are files from before the command.
-    pub(super) fn keep(
-        &self,
-        files: &[PathBuf],
-        outputs: &Path,
-        began: SystemTime,
-    ) -> io::Result<()> {
-        let _turn = self
-            .overwritten
-            .lock()
-            .unwrap_or_else(PoisonError::into_inner);
-        let mut bytes = 0;
-        for file in files.iter().take(MAX_FILES) {
-            let copy = self
-                .folder(outputs, began)
-                .join(file.strip_prefix("/").unwrap_or(file));
-            let Ok(status) = file.metadata() else {
-                continue;
-            };
-            let time = status.modified()?;
-            if time > began || status.len() == 0 || bytes + status.len() > MAX_BYTES {
-                continue;
-            }
-            bytes += status.len();
-            if !copy.exists()
-                && let Ok(mut original) = File::open(file)
-            {
-                fs::create_dir_all(copy.parent().unwrap_or(&copy))?;
-                let mut partial = private_file(&copy.with_added_extension(PARTIAL))?;
-                io::copy(&mut original, &mut partial)?;
-                partial.set_modified(time)?;
-                fs::rename(copy.with_added_extension(PARTIAL), copy)?;
-            }
-        }
-        Ok(())
-    }
-
-    /// Marks files that another program may well change, because the script's own code does not name them. Their
-    /// copies are kept, but restored only if a run passes them on.
-    pub(super) fn mark_unrelated(&self, files: &[PathBuf]) {
-        self.unrelated().extend(files.iter().cloned());
-    }
-
-    fn unrelated(&self) -> MutexGuard<'_, BTreeSet<PathBuf>> {
-        self.unrelated
-            .lock()
-            .unwrap_or_else(PoisonError::into_inner)
-    }
-
-    /// Returns the files marked by [`Self::mark_unrelated`] whose earlier contents are only in a copy, with that copy.
-    pub(super) fn replaced_unrelated(&self) -> Vec<(PathBuf, PathBuf)> {
-        let unrelated = self.unrelated();
-        let copies = self.copies();
-        copies
-            .filter(|(file, copy)| unrelated.contains(file) && is_lost(file, copy))
-            .collect()
-    }
-
-    /// Returns each file that has a copy, with that copy.
-    fn copies(&self) -> impl Iterator<Item = (PathBuf, PathBuf)> {
-        self.folder.get().into_iter().flat_map(|folder| {
-            let entries = WalkDir::new(folder).into_iter().flatten();
-            entries
-                .filter(|it| {
-                    it.file_type().is_file() && !has_extension(it.path(), &[PARTIAL, REPLACED])
-                })
-                .filter_map(move |it| {
-                    Some((
-                        Path::new("/").join(it.path().strip_prefix(folder).ok()?),
-                        it.into_path(),
-                    ))
-                })
+    pub(super) fn new(outputs: &Path, began: SystemTime) -> Result<Self, Failure> {
+        let time = began.duration_since(UNIX_EPOCH).unwrap_or_default();
+        let earlier = settle_earlier(outputs).into_iter();
+        Ok(Self {
+            disputed: earlier.map(|(file, _)| file.with_file_name("")).collect(),
+            journal: Journal::create(
+                outputs,
+                &format!("{}-{}", time.as_nanos(), std::process::id()),
+            )?,
+            began,
+            left: left_by_runs(&lasting(outputs)),
+            state: Mutex::default(),
+            failure: OnceLock::new(),
+            watching: RwLock::default(),
         })
     }
 
-    /// Looks for lost contents after a run. `suspects` holds the files that changed in its earlier starts. A file is
-    /// restored only if the script has passed it to a function that saves, or to a child that has deleted it, or
-    /// if it has changed in two starts although the script does not just read it.
+    /// Copies a real path if it is a file of the user's from before the command, within the limits for its contact.
+    pub(super) fn keep(&self, file: &Path, contact: Contact) -> io::Result<()> {
+        let mut state = lock(&self.state);
+        let length = file
+            .metadata()
+            .map_or(0, |it| it.len() * u64::from(it.is_file()));
+        let is_writable = file
+            .ancestors()
+            .take(2)
+            .any(|it| access(it, Access::WRITE_OK).is_ok());
+        // The hidden folders of the home hold keys and tokens.
+        let hidden = env::home_dir()
+            .and_then(|it| it.canonicalize().ok())
+            .unwrap_or_default()
+            .join(".");
+        let is_hidden = file
+            .to_string_lossy()
+            .starts_with(&*hidden.to_string_lossy());
+        let is_needless = contact != Contact::Saved
+            && (self.left.contains(file) || is_program(file) || is_newer(file, self.began));
+        if length == 0
+            || !is_writable
+            || is_needless
+            || is_hidden && contact == Contact::Nearby
+            || self.journal.copy_of(file).exists()
+        {
+            return Ok(());
+        }
+
+        state.stamps.insert(file.to_owned(), Some(stamp(file)));
+        let (files, bytes) = &mut state.used[contact as usize];
+        let is_full =
+            *bytes + length > MAX_BYTES || contact == Contact::Nearby && *files == MAX_FILES;
+        if is_full && contact != Contact::Saved {
+            return Ok(());
+        }
+        (*files, *bytes) = (*files + 1, *bytes + length);
+        if self.failure.get().is_none()
+            && let Err(error) = self.journal.keep(file)
+        {
+            let reason = format!(
+                "could not be copied to `{}` ({error}), so the script was stopped before it could overwrite it",
+                self.journal.folder.display()
+            );
+            self.failure.get_or_init(|| (file.to_owned(), reason));
+        }
+        self.failure
+            .get()
+            .map_or(Ok(()), |_| Err(io::ErrorKind::Other.into()))
+    }
+
+    /// Returns whether a file has changed during the command, and was not the user's before.
+    pub(super) fn is_output(&self, file: &Path) -> bool {
+        !lock(&self.state).stamps.contains_key(file) && modified(file) > Some(self.began)
+    }
+
+    /// Returns the notices of all checks since the last call.
+    pub(super) fn take_notices(&self) -> Vec<String> {
+        std::mem::take(&mut lock(&self.state).notices)
+    }
+
+    /// Looks for changes after a run, which has `spelt` out some paths. The files that it has not named wait until it is
+    /// `alone`. Returns notices, and the first file for which the study must stop, with the reason.
     pub(super) fn check(
         &self,
         observed: &Observed,
-        suspects: &mut Inputs,
-    ) -> io::Result<Option<Loss>> {
-        let mut overwritten = self
-            .overwritten
-            .lock()
-            .unwrap_or_else(PoisonError::into_inner);
-        let saved: BTreeSet<&PathBuf> = observed.of("saved").collect();
-        let mut loss = None;
-        for (file, copy) in self.copies() {
-            let now = stamp(&file);
-            let is_saved = saved.contains(&file);
-            let is_lost = is_lost(&file, &copy);
-            // Another run may already have restored it.
-            let is_known = overwritten.contains(&file);
-            if !(is_lost || is_saved && is_known) {
-                continue;
-            }
+        spelt: &BTreeSet<PathBuf>,
+        alone: bool,
+    ) -> (Vec<String>, Option<(PathBuf, String)>) {
+        let mut state = lock(&self.state);
+        let mut notices = Vec::new();
+        let mut loss = self.failure.get().cloned();
+        for (file, known) in &mut state.stamps {
+            let is_named = spelt.contains(file)
+                || ["built", "passed", "saved", "writable"]
+                    .iter()
+                    .any(|kind| observed.contains(kind, file))
+                || observed.of("filled").any(|folder| file.starts_with(folder));
+            let now = Some(stamp(file));
+            let fate = match known {
+                None => self
+                    .journal
+                    .restore(file)
+                    .map_or(Fate::Intact, Fate::Restored),
+                _ if *known == now || !is_named && !alone => continue,
+                _ => self.journal.settle(file),
+            };
+            notices.extend(notice(file, &fate, &self.journal));
 
-            let is_passed_on = observed.of("writable").any(|it| *it == file);
-            if !(is_saved || is_known || is_passed_on) && self.unrelated().contains(&file) {
-                continue;
-            }
-
-            let before = suspects.insert(copy.clone(), now.clone());
-            let has_changed_again = before.as_ref().is_some_and(|old| *old != now);
-            let is_by_script = is_passed_on && !file.exists()
-                || has_changed_again && (is_passed_on || !observed.has_read(&file));
-            if is_saved || is_known || is_by_script {
-                if is_lost {
-                    restore(&file, &copy)?;
+            let copy = self.journal.copy_of(file);
+            match fate {
+                Fate::Intact => *known = known.take().and(now),
+                Fate::Restored(_) => {
+                    *known = Some(stamp(file));
+                    loss = Some((
+                        file.clone(),
+                        "was overwritten by the script, and has been restored".to_owned(),
+                    ));
                 }
-                overwritten.insert(file.clone());
-                loss = Some(Loss::Restored(file));
-            } else if before.is_none() {
-                loss.get_or_insert(Loss::Unclear { file, copy });
-            } else {
-                loss.get_or_insert(Loss::Edited(file));
+                Fate::Changed => {
+                    *known = None;
+                    let is_allowed = observed.contains("updated", file)
+                        || is_database(file) && is_database(&copy)
+                        || self.disputed.contains(&file.with_file_name(""));
+                    if is_named && !is_allowed && copy.exists() {
+                        let [folder, copy, name] = [&file.with_file_name(""), &copy, file]
+                            .map(|it| quoted(&it.to_string_lossy()));
+                        let reason = format!(
+                            "changed during a run that names it. If another program did that, run the study again. If the script did, restore it with `mkdir -p {folder} && cp -p {copy} {name}`"
+                        );
+                        loss.get_or_insert((file.clone(), reason));
+                    }
+                }
             }
         }
-        Ok(loss)
+        state.notices.extend_from_slice(&notices);
+        (notices, loss)
     }
-}
-
-impl Drop for Originals {
-    fn drop(&mut self) {
-        // A leftover only takes space, until `clean` removes it.
-        for (file, copy) in self.copies() {
-            if !is_lost(&file, &copy) {
-                drop(fs::remove_file(copy));
-            }
-        }
-        if let Some(folder) = self.folder.get() {
-            let entries = WalkDir::new(folder)
-                .contents_first(true)
-                .into_iter()
-                .flatten();
-            entries.for_each(|entry| drop(fs::remove_dir(entry.path())));
-            drop(fs::remove_dir(folder.parent().unwrap_or(folder)));
-        }
-    }
-}
-
-/// Creates a file that only its owner can read, since the original may be a secret.
-fn private_file(path: &Path) -> io::Result<File> {
-    use std::os::unix::fs::OpenOptionsExt as _;
-
-    File::options()
-        .write(true)
-        .create(true)
-        .truncate(true)
-        .mode(0o600)
-        .open(path)
-}
-
-/// Returns whether only a file's copy has its earlier contents.
-fn is_lost(file: &Path, copy: &Path) -> bool {
-    stamp(file) != stamp(copy) && !has_kept_contents(file, copy)
-}
-
-/// Returns whether a file still starts with the bytes of its copy, or is still a database.
-fn has_kept_contents(file: &Path, copy: &Path) -> bool {
-    let start = |path: &Path, length: u64| {
-        let mut hasher = blake3::Hasher::new();
-        hasher
-            .update_reader(File::open(path).ok()?.take(length))
-            .ok()?;
-        Some(hasher.finalize())
-    };
-    let is_database = |path| start(path, DATABASE.len() as u64) == Some(blake3::hash(DATABASE));
-    let length = copy.metadata().map_or(0, |it| it.len());
-    is_database(file) && is_database(copy) || start(file, length) == start(copy, length)
-}
-
-/// Restores a file. Its present version is kept too, since someone else may have made it after all.
-fn restore(file: &Path, copy: &Path) -> io::Result<()> {
-    if file.is_file() {
-        fs::copy(file, copy.with_added_extension(REPLACED))?;
-    }
-    fs::create_dir_all(file.parent().unwrap_or(file))?;
-    let mut restored = File::create(file)?;
-    io::copy(&mut File::open(copy)?, &mut restored)?;
-    modified(copy).map_or(Ok(()), |time| restored.set_modified(time))
 }

@@ -7,7 +7,9 @@ use std::path::{Path, PathBuf};
 use harness_scheduler::source::{Recheck, Task};
 
 use super::check::Checked;
+use super::originals::settle_earlier;
 use super::{Script, State};
+use crate::listed;
 use crate::run_folder::{MOVED, RunFolder, RunRecord, lock};
 use crate::workspace::{LEFT, entries, modified};
 
@@ -28,7 +30,13 @@ impl Script {
         self.state().used.clone_from(&used);
 
         let mut warnings = self.cache_warnings(&folder, &runs);
+        let earlier = settle_earlier(folder.parent().unwrap_or(store));
+        let earlier = listed(earlier.into_iter().map(|(_, notice)| notice), 5, "\n  ");
+        warnings.extend((!earlier.is_empty()).then_some(earlier));
         let (checked, repeated) = self.check(&folder, tasks).unzip();
+        // The check's runs print nothing themselves.
+        let originals = kit_tracker::lock(&self.survey).originals.clone();
+        warnings.extend(originals.iter().flat_map(|it| it.take_notices()));
         let differs = matches!(checked, Some(Checked::Outdated(_)));
         let has_lost_runs = has_cached && runs.is_empty() && !folder.join(MOVED).exists();
         // Nothing shows the inputs of such a result. With new keys it runs again, and the others are only read again.

@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use harness_scheduler::source::short_digest;
-use kit_tracker::fingerprint::{LINK, content, link, stamp, stamp_of};
+use kit_tracker::fingerprint::{LINK, content, installed, link, stamp, stamp_of};
 use walkdir::{DirEntry, WalkDir};
 
 use super::is_environment;
@@ -116,6 +116,8 @@ pub(crate) fn is_current(path: &Path, fingerprint: &str) -> bool {
         group(path) == fingerprint
     } else if fingerprint.starts_with(LINK) {
         link(path) == fingerprint
+    } else if let Some((old, _)) = fingerprint.split_once('@') {
+        installed(path, fingerprint).split('@').next() == Some(old)
     } else if fingerprint.contains(' ') {
         stamp(path) == fingerprint
     } else {

@@ -61,7 +61,7 @@ fn a_database_that_runs_write_is_no_reason_to_repeat_them() {
 
 /// Installs a package that, like polars, prepares a path in Python and uses it in compiled code. Returns a function
 /// that runs the study.
-fn with_frames(folder: &Folder) -> impl Fn() -> String {
+pub(super) fn with_frames(folder: &Folder) -> impl Fn() -> String {
     let package = "import ctypes, os\nc = ctypes.CDLL(None)\n\
         def scan(*sources): c.open(os.path.expanduser(sources[0]).encode(), 0)\n\
         def write_table(file): c.write(c.creat(os.fspath(file).encode(), 0o644), b'new', 3)";
@@ -102,33 +102,55 @@ fn a_file_that_a_package_saves_is_restored_unless_runs_have_made_it() {
 }
 
 #[test]
-fn a_named_file_that_any_program_overwrites_is_restored_unless_runs_have_made_it() {
-    let folder = super::scripts::shell("sleep 0.02; echo $$ >$DISK/table; echo loss $loss", &[]);
-    write(&folder, "../disk/table", "mine");
-    let run = || run_with(&folder, &[("DISK", &beside(&folder, "disk"))]);
-    assert_contains(&run(), &["your file `../disk/table`", "restored"]);
-    assert_eq!(read(&folder, "../disk/table"), "mine");
-
-    std::fs::remove_file(beside(&folder, "disk/table")).expect("a file");
-    assert_contains(&run(), &["hold? Yes"]);
-    folder.write("train.sh", &(read(&folder, "train.sh") + "\n"));
-    assert_contains(&run(), &["0 cached, 10 to run", "hold? Yes"]);
+#[ignore = "needs Linux and Python"]
+fn a_path_that_the_script_builds_is_an_input() {
+    for (statement, changed) in [
+        (
+            "c.open(str(home / 'my data' / 'table').encode(), 0)",
+            "table",
+        ),
+        (
+            "c.open(os.path.join(home, 'my data', 'table').encode(), 0)",
+            "table",
+        ),
+        (
+            "c.open((str(home / 'my data') + '/ta' + 'ble').encode(), 0)",
+            "table",
+        ),
+        ("c.open(f'{home}/my data/table'.encode(), 0)", "table"),
+        (
+            "sqlite3.connect('file:' + os.environ['ho' 'me'.upper()] + '/my%20data/table?mode=ro', uri=True)",
+            "table",
+        ),
+        ("list(os.fwalk(home / 'my data'))", "new"),
+    ] {
+        let folder = python(&format!(
+            "import ctypes, pathlib, sqlite3; c = ctypes.CDLL(None); home = pathlib.Path.home()\n{statement}"
+        ));
+        write(&folder, "../disk/my data/table", "1");
+        let run = || run_with(&folder, &[("HOME", &beside(&folder, "disk"))]);
+        run();
+        folder.write("../disk/unread", "");
+        assert_contains(&run(), &[ALL_CACHED]);
+        folder.write(&format!("../disk/my data/{changed}"), "2");
+        assert_contains(&run(), &["8 because `../disk/my data/"]);
+    }
 }
 
 #[test]
-fn a_file_that_only_a_configuration_names_keeps_its_earlier_contents_in_a_copy() {
-    let script = "sleep 0.02; echo $$ >$(cut -d= -f2 paths.cfg); echo loss $loss";
-    let folder = super::scripts::shell(script, &[]);
-    write(&folder, "../disk/table", "mine");
-    folder.write(
-        "paths.cfg",
-        &format!("out={}", beside(&folder, "disk/table")),
+#[ignore = "needs Python"]
+fn a_built_path_of_the_runs_own_output_is_no_input() {
+    let folder = python(
+        "import ctypes; c = ctypes.CDLL(None); path = os.path.join(open('where').read(), 'best.pt')\n\
+         if method == 'a': c.write(c.creat(path.encode(), 0o644), b'%9f' % loss, 8)",
     );
-    let output = run_with(&folder, &[]);
-
-    let copy = output.split('`').find(|it| it.contains("/originals/"));
-    let copy = copy.unwrap_or_else(|| panic!("no copy is named: {output}"));
-    assert_eq!(read(&folder, copy), "mine");
+    write(&folder, "../disk/other", "");
+    let run = with_frames(&folder);
+    for _ in 0..2 {
+        assert_contains(&run(), &["0 cached, 8 to run", "hold? Yes"]);
+        assert_contains(&run(), &[ALL_CACHED]);
+        folder.write("train.py", &(read(&folder, "train.py") + "\n"));
+    }
 }
 
 #[test]

@@ -62,12 +62,32 @@ fn the_failure_of_a_child_is_left_to_a_parent_that_looks_at_it() {
     for start in [
         "child = multiprocessing.get_context('spawn').Process(target=sys.exit, args=[1]); child.start(); child.join()",
         "assert subprocess.run([sys.executable, 'probe.py']).returncode == 1",
+        "assert os.popen('python3 probe.py').close()",
+        "assert os.spawnlp(os.P_WAIT, 'python3', 'python3', 'probe.py')",
     ] {
         let folder = python(&format!(
             "import multiprocessing, subprocess\nif __name__ != '__main__': sys.exit(1)\nif method == 'b': {start}"
         ));
         folder.write("probe.py", "import sys; sys.exit(1)");
         assert_contains(&page(&folder), &["hold? Yes"]);
+    }
+}
+
+#[test]
+#[ignore = "needs Python"]
+fn the_same_holds_for_a_child_of_asyncio() {
+    for (ending, expected) in [
+        ("await child.wait(); assert child.returncode", "hold? Yes"),
+        ("assert await child.wait()", "hold? Yes"),
+        ("await child.wait()", "status 1"),
+    ] {
+        let folder = python(&format!(
+            "import asyncio\nasync def probe():\n    \
+             child = await asyncio.create_subprocess_exec(sys.executable, 'probe.py'); {ending}\n\
+             if method == 'b': asyncio.run(probe())"
+        ));
+        folder.write("probe.py", "import sys; sys.exit(1)");
+        assert_contains(&super::observing::run_with(&folder, &[]), &[expected]);
     }
 }
 

@@ -198,7 +198,8 @@ fn python_cannot_destroy_a_file_at_an_absolute_path_until_it_is_shared() {
         "import pathlib; pathlib.Path(path).write_text('new')",
         "import shutil; shutil.rmtree(os.path.dirname(path))",
         "os.rename(os.path.dirname(path), 'moved') # like rmtree",
-        "import subprocess; subprocess.run(['rm', '-r', os.path.dirname(path)], cwd='.') # like rmtree",
+        "os.unlink('best', dir_fd=os.open(os.path.dirname(path), 0)) # like rmtree",
+        "open(path, 'a').close(); os.utime(path); open(path, 'w')",
     ] {
         let folder = python(&format!("path = open('where').read()\n{statement}"));
         write(&folder, "../elsewhere/best", "mine");

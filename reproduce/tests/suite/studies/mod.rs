@@ -18,6 +18,7 @@ mod observer;
 mod observing;
 mod packages;
 mod proposals;
+mod protection;
 mod remedies;
 mod scripts;
 mod secrets;

@@ -72,7 +72,7 @@ fn a_fault_of_the_observer_only_marks_the_run() {
 fn a_python_that_cannot_load_the_observer_waits_for_the_warning() {
     let folder = python("");
     // A syntax error in the run's copy of the observer stands in for an old version of Python.
-    let wrapper = "hook=${PYTHONPATH%%:*}; echo 'print \"old\"' >$hook/_reproduce_observer.py\n\
+    let wrapper = "hook=${PYTHONPATH%%:*}; echo 'print \"old\"' >$hook/_reproduce_observer/paths.py\n\
         python3 -c \"import os; assert os.path.exists('$hook/unobserved-announced')\" && exec python3 train.py $1";
     folder.write("old.sh", wrapper);
     edit(&folder, "python3 train.py", "sh old.sh");

@@ -133,3 +133,21 @@ fn results_whose_runs_were_deleted_are_not_trusted() {
     let kept = folder.succeed(&[&RUN[..], &["--allow-mixed"]].concat());
     assert_contains(&kept, &["hold? Yes"]);
 }
+
+#[test]
+#[ignore = "needs Python"]
+fn a_copy_at_another_depth_has_the_same_packages() {
+    let folder = study_with_library();
+    with_library(&folder, &RUN);
+    let deeper = beside(&folder, "one/two/three");
+    std::fs::create_dir_all(&deeper).expect("a new folder");
+    let mut copy = std::process::Command::new("cp");
+    let copied = copy.arg("-Rp").arg(folder.path()).arg(&deeper).status();
+    assert!(copied.is_ok_and(|it| it.success()));
+
+    let root = format!("{deeper}/halving/study");
+    let run = || with_library(&folder, &["--root", &root, "run"]).1;
+    assert_contains(&run(), &["hold? Yes"]);
+    install(&folder, 100);
+    assert_contains(&run(), &["library.py` changed"]);
+}

@@ -9,7 +9,7 @@ use std::time::Duration;
 
 use harness_cell::CellError;
 use kit_process::{Group, cannot_start, prepared as reproducible_command, without_spawning};
-use kit_tracker::{Mentions, Observed, Observer, Region};
+use kit_tracker::{Mentions, Observed, Observer, Scope};
 
 use super::frame::{Channel, Kind};
 use super::inputs::Import;
@@ -75,17 +75,18 @@ fn socket_pair(write_timeout: Duration) -> io::Result<(UnixStream, OwnedFd)> {
 
 /// Creates the observer of a Python entry that runs in the real path `here`.
 fn observe(launch: &Launch, here: &Path) -> io::Result<Observer> {
-    let mut observer = Observer::in_place(here)?;
+    let mut mentions = Mentions::default();
+    let mut bases = vec![here.to_owned()];
     if let Some(file) = launch.path().and_then(|it| it.canonicalize().ok()) {
-        let mut mentions = Mentions::default();
         mentions.add_file(&file);
-        let mentioned = mentions.resolve(here, &[here, file.parent().unwrap_or(here)]);
-        // The harness itself reads its cache and its reports.
-        let is_output =
-            |path: &Path| path.join("segments").is_dir() || path == here.join("reports");
-        observer.watch(Arc::new(Region::of_mentions(&mentioned, here, &is_output)));
+        bases.extend(file.parent().map(Path::to_owned));
     }
-    Ok(observer)
+    // The harness itself reads its cache and its reports.
+    let reports = here.join("reports");
+    let is_output = move |path: &Path| path.join("segments").is_dir() || path == reports;
+    let scope = Scope::new(here, bases, is_output, |_, _| Ok(()));
+    scope.add(mentions)?;
+    Observer::in_place(Arc::new(scope))
 }
 
 /// A running entry. Dropping it kills its process group.
@@ -122,6 +123,10 @@ impl Process {
         {
             let traits = serde_json::from_slice(frame.payload).unwrap_or_default();
             process.import = Arc::new(Import::new(process.new_events(), &mut declaration, &traits));
+            // A path may have been built for output, so its file does not enter the id.
+            for file in process.import.observed.of("built") {
+                process.pending.add("built", file.clone());
+            }
             return Ok((process, declaration, traits));
         }
         Err(failed(

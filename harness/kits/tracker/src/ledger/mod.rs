@@ -16,7 +16,7 @@ use std::path::{Path, PathBuf};
 
 use self::listing::Listing;
 use self::recording::Session;
-use crate::fingerprint::{content, link, stamp, stamp_of, variable};
+use crate::fingerprint::{content, installed, link, stamp_of, variable};
 use crate::names::names;
 
 /// The size above which a file is compared by its stamp.
@@ -193,7 +193,10 @@ impl Ledger {
             Kind::Listing => self.listing(name, is_output).fingerprint(),
             Kind::Variable | Kind::PackageVariable => variable(&name.to_string_lossy()).1,
             Kind::Link => link(&path),
-            Kind::Package => stamp(&path),
+            Kind::Package => installed(
+                &path,
+                self.fingerprints(kind, name).last().map_or("", |it| it),
+            ),
             Kind::Gap | Kind::Tracked | Kind::Output => String::new(),
         }
     }
@@ -212,7 +215,13 @@ impl Ledger {
             *old != BEING_WRITTEN && identity.as_ref().is_none_or(|now| !old.ends_with(now))
         });
         let old: BTreeSet<_> = touched.filter_map(|old| old.split('@').next()).collect();
-        !old.is_empty() && old != BTreeSet::from([&*self.current(kind, name, is_output)])
+        !old.is_empty()
+            && old
+                != self
+                    .current(kind, name, is_output)
+                    .split('@')
+                    .take(1)
+                    .collect()
     }
 
     fn changed(&self, kinds: &[Kind], is_output: IsOutput<'_>) -> Vec<(Kind, PathBuf)> {
@@ -267,8 +276,9 @@ impl Ledger {
     /// Declares the results valid under the present packages and variables.
     pub fn accept_environment(&mut self) {
         for (kind, name) in self.changed(&Self::ENVIRONMENT, &|_| false) {
+            let current = self.current(kind, &name, &|_| false);
             self.record(kind, &name, "");
-            self.record(kind, &name, &self.current(kind, &name, &|_| false));
+            self.record(kind, &name, &current);
         }
     }
 

@@ -15,6 +15,8 @@ use crate::observed::Observed;
 pub(super) struct Session {
     /// The files that it has read, with their stamps at that time.
     reads: BTreeMap<PathBuf, String>,
+    /// The same for the files whose paths it has built, perhaps in order to write them.
+    built: BTreeMap<PathBuf, String>,
     /// The files that it has opened for writing, which may leave them unchanged.
     writable: BTreeSet<PathBuf>,
     /// The files and folders that it has made or changed.
@@ -105,6 +107,13 @@ impl Ledger {
         {
             self.add_output(path);
         }
+        for file in observed.of("built").filter(|it| it.is_file()) {
+            let old = stamp(file);
+            if !self.has(Kind::Output, &name_from(&self.root, file)) {
+                self.add_file(file, &old);
+            }
+            self.session.built.entry(file.clone()).or_insert(old);
+        }
     }
 
     /// Adds a path that the program has made or changed.
@@ -161,6 +170,10 @@ impl Ledger {
             self.has(Kind::File, &name_from(&self.root, file))
                 && session.reads.get(file) != Some(&stamp(file))
         });
+        let built = session.built.iter();
+        let built =
+            built.filter(|(file, old)| !session.reads.contains_key(*file) && stamp(file) != **old);
+        changed.extend(built.map(|(file, _)| file.clone()));
         for file in changed {
             self.add_output(&file);
         }

@@ -1,4 +1,5 @@
 use super::*;
+use crate::fingerprint::stamp;
 use crate::observed::Observed;
 
 /// A folder with the file `table`, and a ledger.
@@ -126,4 +127,27 @@ fn a_merge_keeps_the_inputs_of_both_ledgers() {
         ours.changes_after("settings", ""),
         ["`settings`", "`table`"]
     );
+}
+
+#[test]
+fn a_package_is_found_whether_or_not_it_moves_with_the_project() {
+    let mut folder = Folder::new();
+    folder.observe(&[("package", "table")]);
+    let copy = folder.0.join("copy");
+    fs::create_dir(&copy).unwrap();
+    let changes = || Ledger::open(folder.0.join(".ledger"), &copy).changed_packages();
+    assert!(changes().is_empty());
+    fs::write(copy.join("table"), "22").unwrap();
+    assert_eq!(changes().len(), 1);
+    fs::rename(folder.0.join("table"), copy.join("table")).unwrap();
+    assert!(changes().is_empty());
+}
+
+#[test]
+fn a_built_path_is_an_input_until_the_program_writes_there() {
+    let mut folder = Folder::new();
+    folder.observe(&[("built", "table")]);
+    assert_eq!(folder.changes_after("table", "22"), ["`table`"]);
+    folder.settle();
+    assert!(folder.changes_after("table", "22").is_empty());
 }

@@ -99,21 +99,29 @@ impl TunedAxes {
         medium: Medium<'_>,
     ) -> String {
         let points: Vec<&Axes> = points.collect();
-        let has_value = |point: &&Axes| self.axes().any(|axis| point.get(axis).is_some());
-        let row = if points.iter().all(has_value) {
-            "row"
-        } else {
-            "tuned method"
-        };
-        let mut text = format!(" Each {row} has {}.", self.describe(medium));
+        let mut text = format!(" {}.", self.describe("row", &points, medium));
         if points.iter().any(|point| self.is_at_edge(point)) {
             text.extend([" ", Self::EDGE]);
         }
         text
     }
 
-    /// Returns a phrase such as "the step size that gave the lowest final loss in 6 separate runs".
-    pub(crate) fn describe(&self, medium: Medium<'_>) -> String {
+    /// Returns whether a point has a value on some tuned axis.
+    pub(crate) fn applies_to(&self, point: &Axes) -> bool {
+        self.axes().any(|axis| point.get(axis).is_some())
+    }
+
+    /// Returns a sentence such as "Each row has the step size that gave the lowest final loss in 6 separate runs",
+    /// without its full stop. `unit` is the word for one of the `points`, if all of them are tuned.
+    pub(crate) fn describe(&self, unit: &str, points: &[&Axes], medium: Medium<'_>) -> String {
+        let are_all_tuned = points.iter().all(|point| self.applies_to(point));
+        let unit = if are_all_tuned { unit } else { "tuned method" };
+        let has_all = |point: &&Axes| self.axes().all(|axis| point.get(axis).is_some());
+        let axes = if points.iter().any(has_all) {
+            list(self.axes().map(|axis| medium.axis(axis)))
+        } else {
+            "hyperparameters".to_owned()
+        };
         let best = if self.larger_is_better {
             "highest"
         } else {
@@ -124,8 +132,7 @@ impl TunedAxes {
             pilots => format!("{pilots} separate runs"),
         };
         format!(
-            "the {} that gave the {best} final {} in {runs}",
-            list(self.axes().map(|axis| medium.axis(axis))),
+            "Each {unit} has the {axes} that gave the {best} final {} in {runs}",
             medium.metric(&self.metric)
         )
     }

@@ -115,20 +115,12 @@ impl Experiment<'_> {
         let choices = Choices::read(results.manifest, spec, results.size, &results.report)?;
         let all = choices.chosen(&points, &free);
         let mut chosen = all.clone();
-        chosen.retain(|point| tuned.axes().any(|axis| point.get(axis).is_some()));
+        chosen.retain(|point| tuned.applies_to(point));
         if chosen.is_empty() && !all.is_empty() {
             return None;
         }
 
-        let setting = if chosen.len() == all.len() {
-            "setting"
-        } else {
-            "tuned method"
-        };
-        let mut text = format!(
-            "Each {setting} has {}",
-            tuned.describe(Medium::Paper(names))
-        );
+        let mut text = tuned.describe("setting", &Vec::from_iter(&all), Medium::Paper(names));
         let at_edge = chosen.iter().filter(|it| tuned.is_at_edge(it)).count();
         if (1..=MAX_CHOICES).contains(&chosen.len()) {
             let phrases = chosen.iter().map(|point| {

@@ -105,11 +105,13 @@ def test_the_starter_matches_the_manuals_points(monkeypatch: pytest.MonkeyPatch)
     text = manifest.read_text(encoding="utf-8").replace(
         'series = "method"', 'series = "method", published = "figure-2"'
     )
+    text = text.replace("replicates = 8", "replicates = 10")
     manifest.write_text(text + "".join(blocks("published-curves.md", "toml")), encoding="utf-8")
 
     assert "We repeated the paper's Figure 2, and it matched." in succeed("--size full --jobs 1")
     published = reproduce.results("my-paper").published
     assert published.select("method", "x", "y").sort("y").row(0) == ("averaged", 1000, 0.011)
+    assert published.select("result", "gap").unique().rows() == [("matched", 0.0)]
 
 
 def test_polars_reads_every_committed_table() -> None:

@@ -64,7 +64,10 @@ fn worst_rows(results: &Results<'_>, figure: &RepeatedFigure<'_>) -> Value {
     let points = figure.worst_points().into_iter().take(WORST_POINTS);
     let rows = points.map(|(curve, point)| {
         let [theirs, ours] = point.values();
-        let [low, high] = point.comparison.band.map(|end| significant(end, 4));
+        let [low, high] = point
+            .comparison
+            .band
+            .map(|end| significant(end, point.digits()));
         let (ours, gap) = match point.comparison.gap {
             Ok(gap) if gap.is_infinite() => ("diverged".to_owned(), "–".to_owned()),
             Ok(gap) if gap > 0.0 => (format!("{ours} [{low}, {high}]"), percent(gap)),

@@ -312,14 +312,19 @@ impl Results<'_> {
 }
 
 impl ComparedPoint<'_> {
-    /// Formats the published value and ours, with the fewest digits that tell them apart.
+    /// Returns the fewest digits that tell the published value from ours, and from the ends of the band.
+    pub(crate) fn digits(&self) -> i32 {
+        let [low, high] = self.comparison.band;
+        let are_apart = |digits: &i32| {
+            let others = [self.comparison.ours, low, high].map(|it| significant(it, *digits));
+            !others.contains(&significant(self.published.y, *digits))
+        };
+        (3..=6).find(are_apart).unwrap_or(3)
+    }
+
+    /// Formats the published value and ours.
     pub(crate) fn values(&self) -> [String; 2] {
-        let format =
-            |digits| [self.published.y, self.comparison.ours].map(|it| significant(it, digits));
-        let mut candidates = (3..=6).map(format);
-        candidates
-            .find(|[theirs, ours]| theirs != ours)
-            .unwrap_or_else(|| format(3))
+        [self.published.y, self.comparison.ours].map(|it| significant(it, self.digits()))
     }
 }
 

@@ -35,12 +35,48 @@ const MAX_PAUSE: Duration = Duration::from_millis(16);
 
 /// The hook's package, and the files of the hook.
 const PACKAGE: &str = "_reproduce_observer";
-macro_rules! modules {
-    ($($name:literal)*) => {
-        [$((concat!($name, ".py"), include_str!(concat!("../python/_reproduce_observer/", $name, ".py")))),*]
-    };
-}
-const MODULES: [(&str, &str); 10] = modules!("__init__" "callers" "events" "exits" "handover" "imports" "paths" "reads" "wrappers" "writes");
+const MODULES: [(&str, &str); 10] = [
+    (
+        "__init__.py",
+        include_str!("../python/_reproduce_observer/__init__.py"),
+    ),
+    (
+        "callers.py",
+        include_str!("../python/_reproduce_observer/callers.py"),
+    ),
+    (
+        "events.py",
+        include_str!("../python/_reproduce_observer/events.py"),
+    ),
+    (
+        "exits.py",
+        include_str!("../python/_reproduce_observer/exits.py"),
+    ),
+    (
+        "handover.py",
+        include_str!("../python/_reproduce_observer/handover.py"),
+    ),
+    (
+        "imports.py",
+        include_str!("../python/_reproduce_observer/imports.py"),
+    ),
+    (
+        "paths.py",
+        include_str!("../python/_reproduce_observer/paths.py"),
+    ),
+    (
+        "reads.py",
+        include_str!("../python/_reproduce_observer/reads.py"),
+    ),
+    (
+        "wrappers.py",
+        include_str!("../python/_reproduce_observer/wrappers.py"),
+    ),
+    (
+        "writes.py",
+        include_str!("../python/_reproduce_observer/writes.py"),
+    ),
+];
 
 /// The places of a run that works in a copy of the user's folder. All paths are real.
 #[derive(Debug)]

@@ -72,29 +72,15 @@ pub(crate) struct RippleRun {
     /// The noise level σ.
     noise: NonNegative,
     doublings: Doublings,
-    /// A multiplier for η, or for b₀ if `on_start` is set.
-    factor: Option<Positive>,
-    #[serde(default)]
-    on_start: bool,
     /// Whether b₀ is the best of 2⁴η, 2⁵η, …, 2¹⁰η for the last block.
     #[serde(default)]
     tuned: bool,
 }
 
 impl RippleRun {
-    /// Returns η and b₀, one of which is multiplied by `factor`.
-    fn hyperparameters(&self) -> (f64, f64) {
-        let factor = self.factor.map_or(1.0, Positive::get);
-        if self.on_start {
-            (*self.step_size, *self.start * factor)
-        } else {
-            (*self.step_size * factor, *self.start)
-        }
-    }
-
     /// Runs the method. If it is tuned, returns the run whose last block has the smallest gradient.
     fn best_run(&self, ripple: &Ripple, rng: &ChaCha8Rng) -> Run {
-        let (step_size, start) = self.hyperparameters();
+        let (step_size, start) = (*self.step_size, *self.start);
         let noise = *self.noise;
         let steps = steps(*self.doublings);
         let tolerance = if noise > 0.0 { 0.0 } else { NEGLIGIBLE };
@@ -129,7 +115,7 @@ impl Experiment for RippleRun {
         let ripple = Ripple::draw(&mut cell.stream("instance")?);
         let run = self.best_run(&ripple, &cell.stream("noise")?);
 
-        let (step_size, start) = self.hyperparameters();
+        let (step_size, start) = (*self.step_size, *self.start);
         let noise = *self.noise;
         let steps = steps(*self.doublings);
         let square = ripple.largest_square() + noise * noise;

@@ -247,8 +247,6 @@ pub(crate) struct Regression {
     step_size: Positive,
     /// b₀, the square root of the initial accumulator, in the units of `measure`.
     start: Positive,
-    /// A multiplier for b₀.
-    factor: Option<Positive>,
     /// The fraction of ‖∇F(x₀)‖² at which a run ends.
     tolerance: Fraction,
     mini_batch: bool,
@@ -269,8 +267,7 @@ impl Experiment for Regression {
                 (*self.step_size * unit, unit)
             }
         };
-        let factor = self.factor.map_or(1.0, Positive::get);
-        let start = factor * *self.start * scale * facts.smoothness;
+        let start = *self.start * scale * facts.smoothness;
 
         let descent = Descent::new(self.method, step_size, start);
         let [exact, noisy] = instance.tuned_steps;

@@ -35,7 +35,6 @@ fn nonsense_is_refused_by_name() {
         &[
             ("step-size", positive),
             ("start", positive),
-            ("factor", positive),
             ("noise", &[-0.1, f64::INFINITY]),
             ("doublings", &[0.0, 1.5, 41.0]),
             ("rows", &[0.0, 9.0, 1e7]),

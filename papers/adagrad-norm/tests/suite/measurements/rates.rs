@@ -93,26 +93,28 @@ fn rippled_valleys_record_the_exact_gradient_of_a_noisy_run() {
     for (name, method) in METHODS {
         let mut problem = ripple.noisy(0.7, cells.stream("noise"));
         let trace = Trace::record(&mut problem, Descent::new(method, 1.5, 0.4), 7);
-        for setting in [
-            "step-size=1.5 start=0.4",
-            "step-size=0.5 start=0.4 factor=3",
-            "step-size=1.5 start=0.1 factor=4 on-start=true",
-        ] {
-            let metrics = cells.run(
-                "ripple",
-                &format!("method={name} {setting} noise=0.7 doublings=7"),
-                &BLOCKS,
-            );
-            trace.assert_matches(&metrics);
-            metrics.assert("mean-gradient", trace.mean_gradient());
-            metrics.assert("mean-share", trace.mean_gradient() / bound(255.0));
-            assert!(trace.mean_gradient() < bound(255.0));
-            metrics.assert("level-share", mean(&trace.blocks[7]) / predicted);
-            metrics.assert("root-growth", trace.root_after(255) / trace.root_after(127));
-            metrics.assert_at(7, "law", predicted);
-            metrics.assert_at(4, "bound", bound(31.0));
-        }
+        let metrics = cells.run(
+            "ripple",
+            &format!("method={name} step-size=1.5 start=0.4 noise=0.7 doublings=7"),
+            &BLOCKS,
+        );
+        trace.assert_matches(&metrics);
+        metrics.assert("mean-gradient", trace.mean_gradient());
+        metrics.assert("mean-share", trace.mean_gradient() / bound(255.0));
+        assert!(trace.mean_gradient() < bound(255.0));
+        metrics.assert("level-share", mean(&trace.blocks[7]) / predicted);
+        metrics.assert("root-growth", trace.root_after(255) / trace.root_after(127));
+        metrics.assert_at(7, "law", predicted);
+        metrics.assert_at(4, "bound", bound(31.0));
     }
+}
+
+#[test]
+fn noise_makes_the_accumulator_grow_as_the_root_of_the_steps() {
+    let axes = "method=norm step-size=1 start=0.1 noise=1 doublings=15";
+    let metrics = Cells::new(&PAPER).run("ripple", axes, &[15]);
+    near(metrics.value("root-share"), 1.0, 0.02);
+    near(metrics.value("level-share"), 1.0, 0.3);
 }
 
 #[test]

@@ -190,7 +190,7 @@ fn exact_steps_are_relative_to_the_best_constant_step_between_one_and_two_over_l
                 0.02 * 0.6 * gap * l,
             ),
             (
-                "method=late measure=root start=0.7 factor=3",
+                "method=late measure=root start=2.1",
                 Method::Late,
                 0.6 * u,
                 2.1 * u * l,

@@ -2,9 +2,7 @@
 
 use harness_cell::ranges::{BoundedInt, NonNegative, Positive};
 use harness_cell::{AxisError, CellContext, CellError, CellResult, Experiment, Outcome};
-use harness_numerics::kernels::dot;
 use harness_numerics::order::nan_last;
-use harness_numerics::random::unit;
 use harness_numerics::statistics::median;
 use libm::pow;
 use rand::Rng;
@@ -54,8 +52,6 @@ pub(crate) struct ToySearch {
 #[serde(rename_all = "kebab-case")]
 enum PairSampling {
     Independent,
-    /// Independent, with other random numbers.
-    Again,
     /// Antithetic, as in the authors' code.
     Mirrored,
 }
@@ -116,18 +112,13 @@ impl Experiment for ToySearch {
             .collect();
         let integers = self.integers.size();
         let lower_bound = (!self.floor).then_some(1e-6);
-        let again = if self.pairs == PairSampling::Again {
-            " again"
-        } else {
-            ""
-        };
 
         let mut product = 1.0;
         let mut solved = 0;
         let mut correct = 0.0;
         let mut widths = Vec::new();
         for index in 0..*self.searches {
-            let rng = &mut cell.substream("search", &format!("{index}{again}"))?;
+            let rng = &mut cell.substream("search", &index.to_string())?;
             let mut toy = Toy::new(&sizes, integers, rng);
             toy.learning_rate = *self.rate;
             toy.noise = *self.noise;
@@ -158,62 +149,11 @@ impl Experiment for ToySearch {
     }
 }
 
-/// The evolution of the step size when there are no weights to train.
-#[derive(Debug, Deserialize)]
-#[serde(deny_unknown_fields, rename_all = "kebab-case")]
-pub(crate) struct StepSizeAdaptation {
-    variables: BoundedInt<3, 1000>,
-    categories: BoundedInt<2, 100>,
-    losses: LossModel,
-}
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
-#[serde(rename_all = "kebab-case")]
-enum LossModel {
-    /// Uniform random numbers.
-    Noise,
-    /// Σ c/K, where c is a variable's chosen category out of K.
-    Exact,
-}
-
-impl Experiment for StepSizeAdaptation {
-    fn run(&self, cell: &CellContext<'_>) -> CellResult {
-        let rng = &mut cell.stream("search")?;
-        let (variables, categories) = (self.variables.size(), self.categories.size());
-        let distribution = Distribution::new(&vec![categories; variables], 0, None);
-        let parameters = distribution.parameters;
-        let costs: Vec<f64> = (0..variables * categories)
-            .map(|index| (index / variables) as f64 / categories as f64)
-            .collect();
-
-        let mut pair = distribution.pair();
-        let mut search = Search::new(distribution, Method::Adaptive, 1.0);
-        cell.run_steps(
-            &mut search,
-            |search| {
-                search.distribution.draw(&mut pair, rng);
-                let losses = pair.each_ref().map(|features| match self.losses {
-                    LossModel::Noise => unit(rng),
-                    LossModel::Exact => dot(features, &costs),
-                });
-                search.learn(&pair, losses);
-            },
-            |search, step| {
-                let predicted = 3.0 * parameters.sqrt() / step as f64;
-                let size = search.step_size();
-                [("step-size", size), ("over-law", size / predicted)]
-            },
-        )
-    }
-}
-
 /// The test error of a network on the selected blocks.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct BlockSelection {
     choice: MaskSelection,
-    /// The weight decay of the final training. It defaults to 0.01 for `rescaled`, and otherwise to 0.
-    weight_decay: Option<NonNegative>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
@@ -239,13 +179,12 @@ impl Experiment for BlockSelection {
     fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let examples = &*cell.shared::<DistractedDigits>()?;
         let rng = &mut cell.stream("training")?;
-        let weight_decay = self.weight_decay.map(|decay| *decay as f32);
 
-        let (mask, default_decay) = match self.choice {
+        let (mask, decay) = match self.choice {
             MaskSelection::Asng => {
                 let mut error = || {
                     let mask = OneShot::new(examples, rng).run(rng);
-                    examples.error(&mask, weight_decay.unwrap_or(0.0), rng)
+                    examples.error(&mask, 0.0, rng)
                 };
                 let error = 0.5 * (error() + error());
                 cell.scalar("error", error)?;
@@ -274,7 +213,6 @@ impl Experiment for BlockSelection {
             MaskSelection::Own => (distractor_mask(examples, 0.0), 0.0),
         };
 
-        let decay = weight_decay.unwrap_or(default_decay);
         cell.scalar("error", examples.error(&mask, decay, rng))?;
         Ok(Outcome::Done)
     }

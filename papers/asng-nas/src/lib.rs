@@ -13,7 +13,7 @@ pub mod toy;
 
 use harness_cell::{Paper, Runner};
 
-use crate::experiments::{BlockSelection, StepSizeAdaptation, ToySearch};
+use crate::experiments::{BlockSelection, ToySearch};
 use crate::images::DistractedDigits;
 
 /// The paper's manifest and experiments.
@@ -27,7 +27,6 @@ pub static PAPER: Paper = Paper {
     experiments: &[
         Runner::of::<figure_1::Figure1>("figure-1"),
         Runner::of::<ToySearch>("solve"),
-        Runner::of::<StepSizeAdaptation>("step-size"),
         Runner::with_setup::<DistractedDigits, BlockSelection>("choose"),
     ],
     checks: statistics::CUSTOM_STATISTICS,

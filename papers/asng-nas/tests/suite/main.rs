@@ -226,7 +226,6 @@ fn nonsense_is_refused_by_name() {
             ("sizes", &[0.0, 101.0]),
             ("integers", &[-1.0, 101.0]),
             ("noise", &[-1.0]),
-            ("weight-decay", &[-1.0]),
             ("rate", &[0.0, -1.0]),
             ("searches", &[0.0, 11.0]),
             ("most-steps", &[0.0, 1e8]),

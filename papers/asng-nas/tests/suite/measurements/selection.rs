@@ -142,7 +142,6 @@ fn baselines_without_a_search_differ_in_their_mask_and_weight_decay() {
             ("all", 1.0, 0.0),
             ("own", 0.0, 0.0),
             ("rescaled", 0.5, 0.01),
-            ("rescaled weight-decay=0.04", 0.5, 0.04),
         ] {
             let mut mask = vec![1.0; problem.digits.blocks / 3];
             mask.resize(problem.digits.blocks, distractors);
@@ -160,15 +159,13 @@ fn baselines_without_a_search_differ_in_their_mask_and_weight_decay() {
 #[test]
 fn asng_retrains_the_most_likely_masks_of_two_searches() {
     for problem in problems() {
-        for (choice, decay) in [("asng", 0.0), ("asng weight-decay=0.04", 0.04)] {
-            let rng = &mut cells().stream("training");
-            let [first, second] = [(); 2].map(|()| {
-                let (_, probabilities) = problem.one_shot(true, rng);
-                let mask: Vec<f64> = probabilities.into_iter().map(libm::round).collect();
-                problem.error(&mask, decay, rng)
-            });
-            problem.assert_error(choice, f64::midpoint(first, second));
-        }
+        let rng = &mut cells().stream("training");
+        let [first, second] = [(); 2].map(|()| {
+            let (_, probabilities) = problem.one_shot(true, rng);
+            let mask: Vec<f64> = probabilities.into_iter().map(libm::round).collect();
+            problem.error(&mask, 0.0, rng)
+        });
+        problem.assert_error("asng", f64::midpoint(first, second));
     }
 }
 

@@ -160,8 +160,7 @@ impl Setting {
 
     /// Compares every metric of the cell with three naive searches, and returns these.
     fn assert_matches(self) -> [FinishedSearch; 3] {
-        let suffix = if self.pairs == "again" { " again" } else { "" };
-        let searches = [0, 1, 2].map(|index| self.search(&format!("{index}{suffix}")));
+        let searches = [0, 1, 2].map(|index| self.search(&index.to_string()));
         let metrics = self.run();
 
         for (metric, if_unsolved) in [
@@ -231,7 +230,7 @@ fn one_unsolved_search_counts_as_infinity_or_as_the_step_limit() {
 
 #[test]
 fn an_integer_is_correct_if_its_final_mean_rounds_to_its_target() {
-    for pairs in ["independent", "again", "mirrored"] {
+    for pairs in ["independent", "mirrored"] {
         let searches = Setting {
             integers: 7,
             pairs,

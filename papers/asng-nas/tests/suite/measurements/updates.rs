@@ -2,7 +2,7 @@
 
 use asng_nas::distribution::Distribution;
 use asng_nas::search::{Method, Search};
-use harness_numerics::random::{standard_normal, unit};
+use harness_numerics::random::standard_normal;
 use harness_testkit::near;
 use libm::{exp, sqrt};
 use rand::Rng;
@@ -108,23 +108,4 @@ fn the_rate_of_adaptation_is_the_step_size_over_root_n_and_at_most_one() {
             1e-12,
         );
     }
-}
-
-#[test]
-fn the_step_size_under_pure_noise_is_compared_with_three_root_n_over_t() {
-    let rng = &mut cells().stream("search");
-    let mut search = Search::new(Distribution::new(&[3; 8], 0, None), Method::Adaptive, 1.0);
-    let mut pair = search.distribution.pair();
-    for _ in 0..30 {
-        search.distribution.draw(&mut pair, rng);
-        search.learn(&pair, [unit(rng), unit(rng)]);
-    }
-
-    let metrics = cells().run(
-        "step-size",
-        "variables=8 categories=3 losses=noise steps=30",
-        &[30],
-    );
-    metrics.assert_at(30, "step-size", search.step_size());
-    metrics.assert_at(30, "over-law", search.step_size() * 30.0 / 12.0);
 }

@@ -14,7 +14,6 @@ use serde::Deserialize;
 use crate::axes::{
     Dimension, Instance, Lengths, Processes, SPIKES, Shortest, TailVariance, lengths, stream_name,
 };
-use crate::baselines::Ridge;
 use crate::dyadic::Dyadic;
 use crate::interpolation::{Interpolator, Tail, deviation, mixed_gram, wishart_row};
 use crate::matrices::Lower;
@@ -22,7 +21,6 @@ use crate::processes::{Process, alternate, coherence, colour, is_white, whitenin
 
 pub(crate) const ALL: &[Runner] = &[
     Runner::with_setup::<Design, Spiked>("spiked"),
-    Runner::with_setup::<Design, Ridge>("ridge"),
     Runner::of::<Dyadic>("dyadic"),
 ];
 

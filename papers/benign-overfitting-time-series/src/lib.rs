@@ -2,7 +2,6 @@
 #![doc = include_str!("../README.md")]
 
 mod axes;
-mod baselines;
 pub mod dyadic;
 mod experiments;
 pub mod interpolation;

@@ -46,40 +46,7 @@ impl<'a> Covariates<'a> {
         }
         risk
     }
-
-    /// Returns the mean excess risk over several response series, with each penalty chosen by
-    /// leave-one-out cross-validation. Calls `visit` with the index and fit of every penalty.
-    pub(crate) fn chosen_risk(
-        self,
-        target: &[f64],
-        responses: &[f64],
-        mut visit: impl FnMut(usize, Option<&Fit<'_>>),
-    ) -> f64 {
-        let samples = self.tail.len().isqrt();
-        let series = responses.chunks_exact(samples);
-        let mut best = vec![(f64::INFINITY, vec![f64::NAN; samples]); series.len()];
-
-        for (index, penalty) in PENALTIES.into_iter().enumerate() {
-            let fit = self.fit(penalty);
-            visit(index, fit.as_ref());
-            let Some(fit) = fit else { continue };
-            for ((best_error, best_weights), responses) in best.iter_mut().zip(series.clone()) {
-                let weights = fit.weights(responses);
-                let error = fit.leave_one_out_error(&weights);
-                if error < *best_error {
-                    *best_error = error;
-                    *best_weights = weights;
-                }
-            }
-        }
-
-        let risks = best.iter().map(|(_, weights)| self.risk(target, weights));
-        risks.sum::<f64>() / series.len() as f64
-    }
 }
-
-/// The ridge penalties; 0 interpolates. The tail itself acts as a penalty of about 1.
-pub(crate) const PENALTIES: [f64; 7] = [0.0, 1.0, 4.0, 16.0, 64.0, 256.0, 1024.0];
 
 /// One draw of the covariates.
 #[derive(Clone, Copy, Debug)]

@@ -4,6 +4,5 @@
 
 mod design;
 mod dyadic;
-mod ridge;
 mod sampling;
 mod spiked;

@@ -102,25 +102,6 @@ impl Problem {
         }
     }
 
-    /// Rotates w₀ to cosine ½ with u, preserving its norm.
-    #[must_use]
-    pub fn aligned(mut self) -> Self {
-        let length = dot(&self.start, &self.start).sqrt();
-        let along = dot(&self.start, &self.target) / dot(&self.target, &self.target);
-        let across = self
-            .start
-            .iter()
-            .zip(&self.target)
-            .map(|(w, u)| w - along * u)
-            .collect();
-
-        let across = scaled(across, 0.75_f64.sqrt());
-        let forward = scaled(self.target.clone(), 0.5);
-        let sum = across.iter().zip(forward).map(|(a, b)| a + b).collect();
-        self.start = scaled(sum, length);
-        self
-    }
-
     /// Multiplies w₀ by `factor`.
     #[must_use]
     pub fn start_times(mut self, factor: f64) -> Self {

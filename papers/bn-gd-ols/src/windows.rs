@@ -112,8 +112,6 @@ impl Experiment for OutlierSpeedUp {
 enum Initialisation {
     /// A random direction.
     Random,
-    /// At cosine ½ to the target.
-    Aligned,
     /// The random start, scaled by 0.1.
     Short,
 }
@@ -162,7 +160,6 @@ impl Baselines {
         };
         let problem = match self.start {
             Initialisation::Random => problem,
-            Initialisation::Aligned => problem.aligned(),
             Initialisation::Short => problem.start_times(0.1),
         };
 

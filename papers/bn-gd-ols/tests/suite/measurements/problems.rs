@@ -1,7 +1,7 @@
 //! The random problems, and the units in which learning rates are measured.
 
 use bn_gd_ols::descent::{Product, Step};
-use bn_gd_ols::problem::{Problem, contraction, dot};
+use bn_gd_ols::problem::{Problem, contraction};
 use harness_numerics::kernels::norm;
 use harness_numerics::random::{standard_normal, uniform, unit};
 use harness_testkit::near;
@@ -95,13 +95,7 @@ fn unnormalised() -> Problem {
 }
 
 #[test]
-fn other_starts_change_only_the_angle_or_only_the_norm() {
-    let aligned = unnormalised().aligned();
-    near(
-        &[norm(&aligned.start), dot(&aligned.start, &aligned.target)],
-        &[7.0, 0.5 * 3.0 * 7.0],
-        1e-12,
-    );
+fn a_shorter_start_keeps_its_direction() {
     near(
         &unnormalised().start_times(0.5).start,
         &[3.0, 1.0, -1.5],

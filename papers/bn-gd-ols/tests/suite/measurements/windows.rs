@@ -137,7 +137,6 @@ fn window_metrics(problem: &Problem, method: &str, start_scale: f64) -> [(&'stat
 fn a_window_counts_the_rates_within_four_times_the_steps_of_tuned_descent() {
     for (replicate, method, start, fraction, start_scale) in [
         (0, "normalised", "random", 0.0, 0.3),
-        (1, "normalised", "aligned", 0.0, 0.8),
         (2, "normalised", "short", 0.1, 0.8),
         (3, "held", "random", 0.0, 0.8),
         (4, "adaptive", "random", 0.0, 0.8),
@@ -147,7 +146,6 @@ fn a_window_counts_the_rates_within_four_times_the_steps_of_tuned_descent() {
             let mut rng = cells.substream("problem", draw);
             let problem = match start {
                 "short" => Problem::outlier(7, 12.0, fraction, &mut rng).start_times(0.1),
-                "aligned" => Problem::dense(7, 12.0, &mut rng).aligned(),
                 _ => Problem::dense(7, 12.0, &mut rng),
             };
             window_metrics(&problem, method, start_scale)

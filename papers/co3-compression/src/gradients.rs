@@ -266,24 +266,14 @@ pub(crate) struct QuantiserErrors {
     quantiser: Quantiser,
     /// The bit width of the Lloyd–Max quantiser. Defaults to 3.
     bits: Option<BoundedInt<1, 6>>,
-    /// Whether the other two quantisers use eleven levels and the best of 33 scales.
-    eleven_levels: Option<bool>,
 }
 
 impl Experiment for QuantiserErrors {
     fn run(&self, cell: &CellContext<'_>) -> CellResult {
-        /// The magnitudes of eleven uniform levels with the same range as the 4-bit floats.
-        const UNIFORM: [f64; 6] = [0.0, 0.6, 1.2, 1.8, 2.4, 3.0];
-
         let matrices = cell.shared::<GradientSamples>()?;
-        let is_limited = self.eleven_levels == Some(true);
         let [error, length] = geometric_mean(&matrices, |entries| {
             let scale = scale(&Family::Gennorm.fit(entries)?);
             match self.quantiser {
-                Quantiser::Co3 if is_limited => Some([min_error(MAGNITUDES, scale, entries), 4.0]),
-                Quantiser::Multiples if is_limited => {
-                    Some([min_error(UNIFORM, scale, entries), 4.0])
-                }
                 Quantiser::Co3 => Some(four_bits(entries, scale)),
                 Quantiser::Multiples => {
                     // Find the step size whose entropy matches that of the 4-bit floats.

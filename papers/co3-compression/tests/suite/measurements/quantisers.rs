@@ -123,12 +123,4 @@ fn each_quantiser_reports_its_relative_error_and_its_bits() {
         near(&[entropy(&matched.counts)], &[target], 0.05);
         matched.error_and_length()
     });
-
-    check("co3 eleven-levels=true", |x, s| {
-        [best_error(x, s, &FLOATS), 4.0]
-    });
-    check("multiples eleven-levels=true", |x, s| {
-        let levels: Vec<f64> = (-5..=5).map(|k| 0.6 * f64::from(k)).collect();
-        [best_error(x, s, &levels), 4.0]
-    });
 }

@@ -17,7 +17,7 @@ use harness_cell::{Paper, Runner};
 
 use crate::experiments::{figure_2, table_2, theorem_1};
 use crate::photographs::Photographs;
-use crate::sparse::{ContinuedIteration, LayerwiseQuality, SparseSetup};
+use crate::sparse::{LayerwiseQuality, SparseSetup};
 
 /// The paper's manifest and experiments.
 pub static PAPER: Paper = Paper {
@@ -32,7 +32,6 @@ pub static PAPER: Paper = Paper {
         Runner::with_setup::<table_2::LearnedDictionary, table_2::Table2>("table-2"),
         Runner::of::<theorem_1::Theorem1>("theorem-1"),
         Runner::with_setup::<SparseSetup, LayerwiseQuality>("layers"),
-        Runner::with_setup::<SparseSetup, ContinuedIteration>("onward"),
         Runner::of::<Photographs>("photographs"),
         Runner::of::<photographs::DataCheck>("check-data"),
     ],

@@ -9,17 +9,12 @@ use kit_tables::unit_rows;
 use rand::Rng;
 use serde::Deserialize;
 
-use crate::exact_admm;
-use crate::layer::{Layer, Problem, State, grid, states, tuned_ladmm};
+use crate::layer::{Problem, State, grid, states, tuned_ladmm};
 use crate::script;
-use crate::training::{Family, Loss, train};
 
 /// The width of a photograph in pixels.
 pub(crate) const WIDTH: usize = 640;
 const HEIGHT: usize = 427;
-
-/// The regularisation weight α.
-const WEIGHT: f64 = 1.0;
 
 /// The fraction of pixels that the noise turns black or white, half of them each.
 const CORRUPTED: f64 = 0.1;
@@ -38,9 +33,7 @@ pub(crate) struct Photographs {
     /// The number of patches in each of the tuning and test sets.
     patches: BoundedInt<1, 100_000>,
     method: Method,
-    /// The dictionary for the setting of the authors' script. Without it, the atoms are
-    /// cosines, and α is [`WEIGHT`].
-    dictionary: Option<Atoms>,
+    dictionary: Atoms,
 }
 
 /// A stand-in for the authors' learned dictionary, with atoms of unit norm.
@@ -52,20 +45,13 @@ enum Atoms {
     Patches,
 }
 
-/// The denoising method. Centred methods subtract each patch's median and add it back afterwards.
+/// The denoising method. Centred LADMM subtracts each patch's median and adds it back afterwards.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 enum Method {
     /// Tuned LADMM.
     Ladmm,
     CentredLadmm,
-    /// Tuned exact ADMM.
-    ExactAdmm,
-    /// The network at initialisation.
-    Untrained,
-    /// A network with all parameters trainable.
-    Free,
-    CentredFree,
     /// The initialisation of the authors' script.
     ReleasedStart,
     /// The initialisation and training of the authors' script.
@@ -107,7 +93,7 @@ impl Photographs {
                 });
             }
 
-            if let Method::CentredLadmm | Method::CentredFree = self.method {
+            if self.method == Method::CentredLadmm {
                 let median = median(patches.x[start..].to_vec());
                 let pixels = patches.x[start..]
                     .iter_mut()
@@ -127,11 +113,8 @@ impl Photographs {
         let frequencies = self.frequencies.size();
         let area = side * side;
         Ok(match self.dictionary {
-            None => Problem::new(area, &dictionary(side, frequencies), WEIGHT),
-            Some(Atoms::Cosines) => {
-                Problem::new(area, &dictionary(side, frequencies), script::WEIGHT)
-            }
-            Some(Atoms::Patches) => {
+            Atoms::Cosines => Problem::new(area, &dictionary(side, frequencies), script::WEIGHT),
+            Atoms::Patches => {
                 let rng = &mut cell.substream("patches", "dictionary")?;
                 let clean = self
                     .draw(photographs, 0, frequencies * frequencies, rng)
@@ -141,20 +124,6 @@ impl Photographs {
                 Problem::new(area, &atoms, script::WEIGHT)
             }
         })
-    }
-
-    /// Returns the LADMM iteration with the best score, over a grid of β and the given η/‖A‖².
-    fn tune_ladmm(
-        &self,
-        problem: &Problem<f32>,
-        x: &[f32],
-        depth: usize,
-        factors: &[f64],
-        score: impl Fn(&State<f32>) -> f64,
-    ) -> Layer<f32> {
-        // The best penalty depends on the dictionary, so other dictionaries get a wider grid.
-        let largest = if self.dictionary.is_some() { 10.0 } else { 5.5 };
-        tuned_ladmm(problem, x, depth, grid(-2.0, largest, factors), score)
     }
 
     /// Tunes or trains the method, and returns its states on the test patches `x`.
@@ -167,27 +136,15 @@ impl Photographs {
         batches: impl ExactSizeIterator<Item = Vec<f32>>,
     ) -> Vec<State<f32>> {
         let error = |state: &State<f32>| -tuning.psnr(&state.r);
-        let objective = |state: &State<f32>| state.objective(problem);
 
         let layers = match self.method {
             Method::Ladmm | Method::CentredLadmm => {
-                vec![self.tune_ladmm(problem, &tuning.x, depth, &[1.0, 0.75], error); depth]
-            }
-            Method::Untrained => {
-                vec![self.tune_ladmm(problem, &tuning.x, depth, &[1.0], objective); depth]
-            }
-            Method::Free | Method::CentredFree => {
-                let start = self.tune_ladmm(problem, &tuning.x, depth, &[1.0], objective);
-                let kind = (Family::Free, Loss::Objective);
-                train(problem, &start, depth, kind, 0.005, batches)
+                let candidates = grid(-2.0, 10.0, &[1.0, 0.75]);
+                vec![tuned_ladmm(problem, &tuning.x, depth, candidates, error); depth]
             }
             Method::ReleasedStart => vec![script::start(problem); depth],
             Method::ReleasedScript => {
                 script::train(problem, &script::start(problem), depth, batches)
-            }
-            Method::ExactAdmm => {
-                let parameters = exact_admm::tuned(problem, &tuning.x, depth, error);
-                return exact_admm::states(problem, x, depth, parameters);
             }
             Method::MedianFilter => {
                 // `draw` has already filtered the patches, so nothing more is subtracted.
@@ -292,10 +249,8 @@ impl Experiment for Photographs {
         for (step, state) in states.iter().enumerate() {
             cell.at(step as u64, &[("psnr", test.psnr(&state.r))])?;
         }
-        if self.dictionary.is_some() {
-            let loss = script::loss(&problem, &test.x, &states[depth]);
-            cell.scalar("script-loss", loss)?;
-        }
+        let loss = script::loss(&problem, &test.x, &states[depth]);
+        cell.scalar("script-loss", loss)?;
         Ok(Outcome::Done)
     }
 }

@@ -1,11 +1,8 @@
 //! Experiments on random sparse problems with known optima.
 
 use harness_cell::ranges::BoundedInt;
-use harness_cell::{
-    AxisError, CellContext, CellError, CellResult, Experiment, Outcome, Setup, Shared,
-};
+use harness_cell::{CellContext, CellError, CellResult, Experiment, Outcome, Setup, Shared};
 use harness_numerics::normal::{Paired, normal_vector};
-use harness_numerics::order::nan_first;
 use harness_numerics::products::{View, add_product};
 use harness_numerics::random::unit;
 use kit_tables::unit_rows;
@@ -14,7 +11,7 @@ use serde::Deserialize;
 
 use crate::exact_admm;
 use crate::growing;
-use crate::layer::{Layer, Problem, State, grid, output, size as l1_norm, states, tuned_ladmm};
+use crate::layer::{Layer, Problem, State, grid, size as l1_norm, states, tuned_ladmm};
 use crate::script;
 use crate::simplex::optimum;
 use crate::training::{Family, Loss, train};
@@ -24,10 +21,6 @@ const WEIGHT: f64 = 0.5;
 
 /// The number of problems per training step.
 const BATCH: usize = 16;
-
-/// The maximum [curvature](Problem::curvature) λ of a repeated matched layer. Convergence is known
-/// for λ < 4/3.
-const MAX_CURVATURE: f64 = 1.3;
 
 /// The solver or trained network that supplies the layers.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
@@ -54,14 +47,6 @@ enum Method {
 }
 
 impl Method {
-    /// Rejects methods that have no layers to repeat.
-    fn check_layers(self) -> Result<(), AxisError> {
-        if self == Self::ExactAdmm {
-            return Err(AxisError::invalid("method", "exact ADMM has no layers"));
-        }
-        Ok(())
-    }
-
     /// Returns the method's layers, which are trained from `start` if it is a network.
     fn layers(
         self,
@@ -88,37 +73,22 @@ impl Method {
     }
 }
 
-/// The distribution of the problems X = AZ + E.
-#[derive(Clone, Copy, Debug, Deserialize)]
-#[serde(rename_all = "kebab-case")]
-enum ProblemDistribution {
-    /// Each entry of Z and E is N(0, 1) with probability 0.1, and otherwise 0.
-    LikeTraining,
-    /// Each entry is N(0, 9) with probability 0.3, and otherwise 0.
-    Foreign,
-}
+/// Draws problems X = AZ + E. Each entry of Z and E is N(0, 1) with probability 0.1, and otherwise 0.
+fn draw(problem: &Problem<f32>, count: usize, rng: &mut impl Rng) -> Vec<f32> {
+    let mut normal = Paired::default();
+    let mut entry = || {
+        let is_drawn = unit(rng) < 0.1;
+        let value = if is_drawn { normal.draw(rng) } else { 0.0 };
+        value as f32
+    };
 
-impl ProblemDistribution {
-    fn draw(self, problem: &Problem<f32>, count: usize, rng: &mut impl Rng) -> Vec<f32> {
-        let (density, deviation) = match self {
-            Self::LikeTraining => (0.1, 1.0),
-            Self::Foreign => (0.3, 3.0),
-        };
-        let mut normal = Paired::default();
-        let mut entry = || {
-            let is_drawn = unit(rng) < density;
-            let value = if is_drawn { normal.draw(rng) } else { 0.0 };
-            (deviation * value) as f32
-        };
-
-        let (m, d) = (problem.rows, problem.columns);
-        // Draw −Z, which has the same distribution as Z.
-        let minus_z: Vec<f32> = (0..count * d).map(|_| entry()).collect();
-        let mut x: Vec<f32> = (0..count * m).map(|_| entry()).collect();
-        let minus_z = View::rows(&minus_z, d);
-        add_product(minus_z, &problem.minus_transposed, d, m, &mut x);
-        x
-    }
+    let (m, d) = (problem.rows, problem.columns);
+    // Draw −Z, which has the same distribution as Z.
+    let minus_z: Vec<f32> = (0..count * d).map(|_| entry()).collect();
+    let mut x: Vec<f32> = (0..count * m).map(|_| entry()).collect();
+    let minus_z = View::rows(&minus_z, d);
+    add_product(minus_z, &problem.minus_transposed, d, m, &mut x);
+    x
 }
 
 /// Draws a Gaussian matrix with unit columns.
@@ -144,8 +114,6 @@ pub(crate) struct SparseSetup {
 pub(crate) struct UnrolledNetwork {
     problem: Problem<f32>,
     layers: Vec<Layer<f32>>,
-    /// One iteration of LADMM, tuned for the same depth.
-    ladmm: Layer<f32>,
 }
 
 impl Shared for SparseSetup {
@@ -165,7 +133,7 @@ impl Shared for SparseSetup {
         };
 
         let rng = &mut setup.substream("problems", "tuning")?;
-        let tuning = ProblemDistribution::LikeTraining.draw(&problem, self.problems.size(), rng);
+        let tuning = draw(&problem, self.problems.size(), rng);
         let score = |state: &State<f32>| state.objective(&problem);
         let ladmm = tuned_ladmm(
             &problem,
@@ -181,17 +149,12 @@ impl Shared for SparseSetup {
             Method::ReleasedScript => script::BATCH,
             _ => BATCH,
         };
-        let batches =
-            (0..steps).map(|_| ProblemDistribution::LikeTraining.draw(&problem, batch_size, rng));
+        let batches = (0..steps).map(|_| draw(&problem, batch_size, rng));
         let layers = self
             .method
             .layers(&problem, &tuning, &ladmm, &start, depth, batches);
 
-        Ok(UnrolledNetwork {
-            problem,
-            layers,
-            ladmm,
-        })
+        Ok(UnrolledNetwork { problem, layers })
     }
 
     fn bytes(shared: &UnrolledNetwork) -> usize {
@@ -207,7 +170,7 @@ pub(crate) fn draw_problems(
     count: usize,
 ) -> Result<Vec<f32>, CellError> {
     let rng = &mut cell.substream("problems", name)?;
-    Ok(ProblemDistribution::LikeTraining.draw(problem, count, rng))
+    Ok(draw(problem, count, rng))
 }
 
 /// A batch of problems with the sum of their optimal values F*.
@@ -232,11 +195,6 @@ impl<'a> ProblemBatch<'a> {
     /// Returns the relative excess Σ(F(Z) − F*)/ΣF*.
     pub(crate) fn excess(&self, state: &State<f32>) -> f64 {
         state.objective(self.problem) / self.optimum - 1.0
-    }
-
-    /// Returns the state after applying `layers`.
-    fn state_after<'l>(&self, layers: impl IntoIterator<Item = &'l Layer<f32>>) -> State<f32> {
-        output(self.problem, &self.x, layers)
     }
 }
 
@@ -270,84 +228,6 @@ impl Experiment for LayerwiseQuality {
             let excess = sample.excess(state);
             cell.at(step, &[("excess", excess), ("residual", residual)])?;
         }
-        Ok(Outcome::Done)
-    }
-}
-
-/// Tests whether iterating beyond the last layer converges to the optimum.
-#[derive(Debug, Deserialize)]
-#[serde(deny_unknown_fields, rename_all = "kebab-case")]
-pub(crate) struct ContinuedIteration {
-    method: Method,
-    then: Continuation,
-    data: ProblemDistribution,
-    /// The number of problems in these long runs.
-    few_problems: BoundedInt<1, 100_000>,
-}
-
-/// The layers that are repeated after the last one.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
-#[serde(rename_all = "kebab-case")]
-enum Continuation {
-    LastLayer,
-    AllLayers,
-    /// An iteration of tuned LADMM.
-    MoreLadmm,
-}
-
-impl Experiment for ContinuedIteration {
-    fn validate(&self) -> Result<(), AxisError> {
-        self.method.check_layers()
-    }
-
-    fn run(&self, cell: &CellContext<'_>) -> CellResult {
-        let network = cell.shared::<SparseSetup>()?;
-        let UnrolledNetwork {
-            problem, layers, ..
-        } = &*network;
-        let rng = &mut cell.substream("problems", "onward")?;
-        let x = self.data.draw(problem, self.few_problems.size(), rng);
-        let sample = ProblemBatch::new(problem, x);
-
-        let mut repeated = match self.then {
-            Continuation::LastLayer => layers[layers.len() - 1..].to_vec(),
-            Continuation::AllLayers => layers.clone(),
-            Continuation::MoreLadmm => vec![network.ladmm.clone()],
-        };
-        let curvatures = repeated.iter().map(|layer| {
-            let [s, beta] = layer.matched_parameters(problem);
-            problem.curvature(&s, &beta)
-        });
-        let curvature = curvatures.max_by(nan_first).unwrap_or(f64::NAN);
-
-        // Shorten the step of a repeated matched layer until it is known to converge.
-        if self.method == Method::Matched
-            && self.then == Continuation::LastLayer
-            && curvature > MAX_CURVATURE
-        {
-            let [mut s, beta] = repeated[0].matched_parameters(problem);
-            s.iter_mut()
-                .for_each(|s| *s *= (MAX_CURVATURE / curvature) as f32);
-            repeated[0] = Layer::matched(problem, &s, &beta);
-        }
-
-        let mut state = State::new(problem, &sample.x);
-        let extra_steps = cell.last_step() as usize;
-        let all = layers
-            .iter()
-            .chain(repeated.iter().cycle().take(extra_steps));
-        for (layer, step) in all.zip(1..) {
-            state.step(problem, &sample.x, layer);
-            if cell.checkpoints().contains(&step) {
-                cell.at(step, &[("excess", sample.excess(&state))])?;
-            }
-        }
-
-        // The final excess of LADMM, if it decayed like 1/k from here.
-        let ladmm = sample.state_after(layers.iter().map(|_| &network.ladmm));
-        let predicted = sample.excess(&ladmm) * layers.len() as f64 / extra_steps as f64;
-        let over_predicted = sample.excess(&state) / predicted;
-        cell.scalars(&[("over-law", over_predicted), ("curvature", curvature)])?;
         Ok(Outcome::Done)
     }
 }

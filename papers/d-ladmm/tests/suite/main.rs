@@ -13,7 +13,7 @@ use harness_numerics::elementary::softplus;
 use harness_numerics::kernels::{dot, norm, transposed_vector};
 use harness_numerics::normal::normal_vector;
 use harness_numerics::random::uniform;
-use harness_testkit::one::{point, refuses_nonsense};
+use harness_testkit::one::refuses_nonsense;
 use harness_testkit::{near, proptest::prelude::*};
 use kit_tables::unit_rows;
 use libm::{pow, sin};
@@ -270,8 +270,4 @@ fn nonsense_is_refused_by_name() {
             ("decay", &[-1.0]),
         ],
     );
-    let runner = PAPER.runner("onward").expect("the code has it");
-    let exact = point(&PAPER, "onward", &[("method", "exact-admm")]);
-    let refused = (runner.validate)(&exact, Some("iterations")).expect_err("it has no layers");
-    assert_eq!(refused.axis.as_deref(), Some("method"));
 }

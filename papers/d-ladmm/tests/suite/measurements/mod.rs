@@ -3,7 +3,6 @@
 //! A test draws its problems from the same random streams as the cell. The layers, their training
 //! and the simplex method have their own reference values, and are reused.
 
-mod continuation;
 mod figures;
 mod photographs;
 mod solvers;

@@ -1,19 +1,18 @@
 //! Denoising, on two synthetic photographs of twelve lines.
 
+use d_ladmm::PAPER;
 use d_ladmm::layer::{Layer, Problem, states};
 use d_ladmm::photographs::dictionary;
-use d_ladmm::training::{Family, Loss, train};
-use d_ladmm::{PAPER, exact_admm};
 use harness_numerics::elementary::softplus;
 use harness_numerics::kernels::{dot, squared_norm};
 use harness_numerics::random::{uniform_below, unit};
 use harness_numerics::statistics::median;
 use harness_testkit::{Cells, Metrics, near};
 use kit_tables::unit_rows;
-use libm::{exp2, log10, sin};
+use libm::{log10, sin};
 use rand_chacha::ChaCha8Rng;
 
-use super::solvers::{l1_norm, misfit, objective, output, train_as_script, tune, widen};
+use super::solvers::{l1_norm, misfit, output, train_as_script, tune, widen};
 use crate::products;
 
 const DEPTH: usize = 4;
@@ -86,7 +85,7 @@ struct Task {
 }
 
 impl Task {
-    /// Creates the task with nine cosines and α = 1.
+    /// Creates the task with nine cosines.
     fn new(replicate: u32) -> Self {
         Self::with_brightness(replicate, 1.0)
     }
@@ -103,7 +102,7 @@ impl Task {
         }
         Self {
             cells,
-            problem: Problem::new(16, &dictionary(4, 3), 1.0),
+            problem: Problem::new(16, &dictionary(4, 3), 0.45),
             brightness,
             is_centred: false,
         }
@@ -132,25 +131,13 @@ impl Task {
         patches.noisy.chunks(2 * 16).map(<[f32]>::to_vec).collect()
     }
 
-    /// Returns LADMM with the smallest squared error, for penalties up to this power of √2.
-    fn ladmm(&self, last_exponent: i32) -> Vec<Layer<f32>> {
+    /// Returns LADMM with the smallest squared error, for penalties up to 2¹⁰.
+    fn ladmm(&self) -> Vec<Layer<f32>> {
         let (problem, tuning) = (&self.problem, self.sample("tuning", LEFT_HALF, PATCHES));
         let layers = |candidate| vec![Layer::ladmm(problem, candidate); DEPTH];
-        layers(tune(-4..=last_exponent, &[1.0, 0.75], &|candidate| {
+        layers(tune(-4..=20, &[1.0, 0.75], &|candidate| {
             let z = output(problem, &tuning.noisy, &layers(candidate)).z;
             squared_norm(&misfit(problem, &z, &tuning.clean))
-        }))
-    }
-
-    /// Returns the initial network, which is tuned without clean pixels.
-    fn untrained(&self) -> Vec<Layer<f32>> {
-        let (problem, x) = (
-            &self.problem,
-            self.sample("tuning", LEFT_HALF, PATCHES).noisy,
-        );
-        let layers = |candidate| vec![Layer::ladmm(problem, candidate); DEPTH];
-        layers(tune(-4..=11, &[1.0], &|candidate| {
-            objective(problem, &output(problem, &x, &layers(candidate)).z, &x)
         }))
     }
 
@@ -177,7 +164,7 @@ fn the_median_filter_sees_noisy_neighbours_beyond_the_patch() {
         .zip(widen(&test.clean))
         .map(|(a, b)| a - b)
         .collect();
-    task.run("method=median-filter patches=101")
+    task.run("dictionary=cosines method=median-filter patches=101")
         .assert_at(DEPTH as u64, "psnr", psnr(&errors));
 }
 
@@ -185,41 +172,12 @@ fn the_median_filter_sees_noisy_neighbours_beyond_the_patch() {
 fn methods_learn_on_the_left_halves_and_are_tested_on_the_right() {
     for replicate in 0..2 {
         let mut task = Task::new(replicate);
-        task.assert_layers("method=untrained", &task.untrained());
-
         for (prefix, is_centred) in [("", false), ("centred-", true)] {
             task.is_centred = is_centred;
-            task.assert_layers(&format!("method={prefix}ladmm"), &task.ladmm(11));
-
-            let (start, batches) = (&task.untrained()[0], task.batches().into_iter());
-            let network = train(
-                &task.problem,
-                start,
-                DEPTH,
-                (Family::Free, Loss::Objective),
-                0.005,
-                batches,
-            );
-            task.assert_layers(&format!("method={prefix}free"), &network);
+            let axes = format!("dictionary=cosines method={prefix}ladmm");
+            task.assert_layers(&axes, &task.ladmm());
         }
     }
-}
-
-#[test]
-fn exact_admm_is_tuned_for_image_quality() {
-    let task = Task::new(0);
-    let quality = |patches: &Patches, candidate| {
-        let states = exact_admm::states(&task.problem, &patches.noisy, DEPTH, candidate);
-        psnr(&misfit(&task.problem, &states[DEPTH].z, &patches.clean))
-    };
-
-    let tuning = task.sample("tuning", LEFT_HALF, PATCHES);
-    let best = tune(-8..=1, &[1.0, 1.4, 1.8], &|candidate| {
-        -quality(&tuning, candidate)
-    });
-    let expected = quality(&task.sample("test", RIGHT_HALF, PATCHES), best);
-    task.run("method=exact-admm")
-        .assert_at(DEPTH as u64, "psnr", expected);
 }
 
 #[test]
@@ -231,7 +189,7 @@ fn the_script_and_its_baseline_share_a_dictionary_and_a_weight() {
     for (name, atoms) in [("patches", patches), ("cosines", dictionary(4, 4))] {
         task.problem = Problem::new(16, &atoms, 0.45);
         let axes = |method| format!("frequencies=4 dictionary={name} method={method}");
-        task.assert_layers(&axes("ladmm"), &task.ladmm(20));
+        task.assert_layers(&axes("ladmm"), &task.ladmm());
 
         let mut start = Layer::matched(&task.problem, &[1.0; 16], &[1.0; 16]);
         start.theta1.fill(0.025);
@@ -269,20 +227,12 @@ fn dark_photographs_get_the_largest_penalty_of_their_grid() {
         })
         .expect("about one tuning set in 60 has no white pixel");
 
-    for (axes, weight, last_exponent) in [
-        ("method=ladmm", 1.0, 11),
-        ("method=ladmm dictionary=cosines", 0.45, 20),
-    ] {
-        let task = |brightness| Task {
-            problem: Problem::new(16, &dictionary(4, 3), weight),
-            ..Task::with_brightness(replicate, brightness)
-        };
-        let penalty = |task: &Task| f64::from(task.ladmm(last_exponent)[0].b1[0]);
-        let largest = exp2(f64::from(last_exponent) / 2.0);
+    let task = |brightness| Task::with_brightness(replicate, brightness);
+    let penalty = |task: &Task| f64::from(task.ladmm()[0].b1[0]);
+    let largest = 1024.0;
 
-        // Start from a brightness whose best penalty lies inside the grid.
-        let dark = task(0.0625 * penalty(&task(0.0625)) / largest);
-        near(&[penalty(&dark) / largest], &[1.0], 1e-6);
-        dark.assert_layers(axes, &dark.ladmm(last_exponent));
-    }
+    // Start from a brightness whose best penalty lies inside the grid.
+    let dark = task(0.0625 * penalty(&task(0.0625)) / largest);
+    near(&[penalty(&dark) / largest], &[1.0], 1e-6);
+    dark.assert_layers("method=ladmm dictionary=cosines", &dark.ladmm());
 }

@@ -18,7 +18,6 @@ pub(super) const STEPS: usize = 3;
 
 /// The probability and the standard deviation of a non-zero entry.
 pub(super) const LIKE_TRAINING: [f64; 2] = [0.1, 1.0];
-pub(super) const FOREIGN: [f64; 2] = [0.3, 3.0];
 
 pub(super) struct Task {
     pub(super) cells: Cells,

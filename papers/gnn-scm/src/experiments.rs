@@ -2,13 +2,12 @@
 
 use harness_cell::ranges::{AtLeastOne, BoundedInt};
 use harness_cell::{CellContext, CellResult, CheckView, Experiment, Outcome};
-use harness_numerics::random::uniform;
 use serde::Deserialize;
 
 use crate::autoencoder::Decoder;
 use crate::graph::{Query, Shape as GraphKind};
 use crate::law::{Distribution, Truth};
-use crate::maxmin::{Model, Quantity};
+use crate::maxmin::Model;
 use crate::samples::{Method, Network};
 
 /// The weight λ of the effect at the end of a fit.
@@ -60,8 +59,6 @@ enum EffectEstimator {
     PushedUp,
     /// Only the minimising fit.
     PushedDown,
-    /// Three fits to the distribution alone.
-    Plain,
     /// The observed association P(Y=1|X=1) − P(Y=1|X=0).
     Seeing,
     /// The association adjusted for all other nodes.
@@ -75,7 +72,6 @@ impl EffectEstimator {
             Self::Pushed => &[1.0, -1.0],
             Self::PushedUp => &[1.0],
             Self::PushedDown => &[-1.0],
-            Self::Plain => &[0.0; 3],
             Self::Seeing | Self::Adjusting => &[],
         }
     }
@@ -108,17 +104,14 @@ impl Experiment for Identifiability {
         let rng = &mut cell.stream("starts")?;
         let mut models = Vec::new();
         for &direction in self.estimate.directions() {
-            let objective = (Quantity::Effect, direction);
-            models.push(Model::new(&assumed, size, objective, cell.last_step(), rng));
+            models.push(Model::new(&assumed, size, direction, cell.last_step(), rng));
         }
 
         cell.run_steps(
             &mut models,
             |models| models.iter_mut().for_each(|model| model.step(distribution)),
             |models, _| {
-                let results = models
-                    .iter_mut()
-                    .map(|model| model.measure(Quantity::Effect, distribution));
+                let results = models.iter_mut().map(|model| model.measure(distribution));
                 let mut largest = -1.0_f64;
                 let mut smallest = 1.0_f64;
                 let mut misfit = 0.0_f64;
@@ -137,51 +130,6 @@ impl Experiment for Identifiability {
                     ("offset", offset),
                     ("error", offset.abs()),
                     ("misfit", misfit),
-                ]
-            },
-        )
-    }
-}
-
-/// Tests whether models with the same distribution and effect agree on the fraction of units
-/// helped.
-#[derive(Debug, Deserialize)]
-#[serde(deny_unknown_fields, rename_all = "kebab-case")]
-pub(crate) struct Counterfactuals {
-    levels: BoundedInt<1, 8>,
-    units: BoundedInt<1, 64>,
-    /// The quantity in which the two fits are compared. They always maximise and minimise the
-    /// fraction helped.
-    compared: Quantity,
-}
-
-impl Experiment for Counterfactuals {
-    fn run(&self, cell: &CellContext<'_>) -> CellResult {
-        let reversed = false;
-        let covariate = false;
-        let query = Query::new(GraphKind::Noisy, reversed, covariate);
-        let rng = &mut cell.stream("truth")?;
-        let x = uniform(rng, 0.3, 0.7);
-        let [without, with] = [0, 1].map(|_| uniform(rng, 0.1, 0.9));
-        let truth = Truth::new(&query, &[vec![x; 2], vec![without, without, with, with]]);
-        // The width of the range of fractions helped that these probabilities allow.
-        let width = with.min(1.0 - without) - (with - without).max(0.0);
-
-        let size = (self.levels.size(), self.units.size());
-        let steps = cell.last_step();
-        let rng = &mut cell.stream("starts")?;
-        let mut models = [1.0, -1.0]
-            .map(|direction| Model::new(&query, size, (Quantity::Helped, direction), steps, rng));
-
-        cell.run_steps(
-            &mut models,
-            |models| models.iter_mut().for_each(|model| model.step(&truth.law)),
-            |[up, down], _| {
-                let [high, up_misfit] = up.measure(self.compared, &truth.law);
-                let [low, down_misfit] = down.measure(self.compared, &truth.law);
-                [
-                    ("share-of-range", (high - low).abs() / width),
-                    ("misfit", up_misfit.max(down_misfit)),
                 ]
             },
         )

@@ -48,8 +48,6 @@ pub enum Shape {
     ConfoundedBackdoor,
     /// X→Y alone.
     Alone,
-    /// X→Y with a hidden cause of Y only, which acts as its private noise.
-    Noisy,
 }
 
 impl Shape {
@@ -63,7 +61,6 @@ impl Shape {
             Self::Napkin => ["WZXY", "WZ ZX XY", "WX WY", "WXY"],
             Self::Bow => ["XY", "XY", "XY", ""],
             Self::Alone => ["XY", "XY", "", "XY"],
-            Self::Noisy => ["XY", "XY", "Y", ""],
             Self::Instrument => ["IXY", "IX XY", "XY", ""],
             Self::ExtendedBow => ["XMY", "XM MY", "XM", ""],
             Self::ConfoundedBackdoor => ["ZXY", "ZX ZY XY", "XY", ""],

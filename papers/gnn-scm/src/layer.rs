@@ -56,7 +56,7 @@ impl Schedule {
         }
     }
 
-    /// Returns the next step size and weight λ of the causal quantity. The step size follows a
+    /// Returns the next step size and weight λ of the effect. The step size follows a
     /// cosine from 0.05 to 0, and λ decays from 0.1 to 0.001.
     pub fn advance(&mut self) -> [f64; 2] {
         let progress = self.completed_steps / self.steps;

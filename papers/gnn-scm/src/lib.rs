@@ -12,8 +12,7 @@ pub mod samples;
 use harness_cell::{Check, Paper, Runner};
 
 use crate::experiments::{
-    AutoencoderIdentifiability, Counterfactuals, Identifiability, LearningFromSamples,
-    over_frequencies,
+    AutoencoderIdentifiability, Identifiability, LearningFromSamples, over_frequencies,
 };
 
 /// The paper's manifest and experiments.
@@ -22,7 +21,6 @@ pub static PAPER: Paper = Paper {
     manifest: include_str!("../paper.toml"),
     experiments: &[
         Runner::of::<Identifiability>("fits"),
-        Runner::of::<Counterfactuals>("counterfactuals"),
         Runner::of::<AutoencoderIdentifiability>("latent"),
         Runner::of::<LearningFromSamples>("learning"),
     ],

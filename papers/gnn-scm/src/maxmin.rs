@@ -1,5 +1,5 @@
 //! Structural causal models whose equations are GNN layers. They are fitted to a distribution while
-//! maximising or minimising a causal quantity. If two such fits disagree, the quantity is not
+//! maximising or minimising a causal effect. If two such fits disagree, the effect is not
 //! identifiable.
 //!
 //! This is the test of Xia et al. (2021). Numbered comments quote the pseudo-code of the paper's
@@ -8,14 +8,13 @@
 use harness_numerics::elementary::exp;
 use harness_numerics::kernels::inlined::axpy;
 use rand::Rng;
-use serde::Deserialize;
 
 use crate::graph::{Graph, Query};
 use crate::law::{Distribution, States, bit, sign};
 use crate::layer::{Layer, Parameters, Schedule};
 
 impl Model {
-    /// Takes one descent step on KL(target ‖ model) − λ · quantity.
+    /// Takes one descent step on KL(target ‖ model) − λ · effect.
     pub fn step(&mut self, target: &Distribution) {
         let [step_size, lambda] = self.schedule.advance();
         self.differentiate(target, lambda);
@@ -27,7 +26,7 @@ impl Model {
         self.logits.step(step_size);
     }
 
-    /// Accumulates the gradient of KL(target ‖ model) − λ · quantity.
+    /// Accumulates the gradient of KL(target ‖ model) − λ · effect.
     pub fn differentiate(&mut self, target: &Distribution, lambda: f64) {
         self.forward();
         self.backward(target, self.direction * lambda);
@@ -70,7 +69,7 @@ impl Model {
             }
         }
 
-        self.weigh_quantity(lambda);
+        self.weigh_effect(lambda);
         self.backward_prior();
 
         for (node, layer) in self.layers.iter_mut().enumerate() {
@@ -88,31 +87,17 @@ impl Model {
         }
     }
 
-    /// Overwrites `deleted` with its weights in the term −λ · quantity.
-    fn weigh_quantity(&mut self, lambda: f64) {
+    /// Overwrites `deleted` with its weights in the term −λ · effect.
+    fn weigh_effect(&mut self, lambda: f64) {
         let count = self.prior.len();
-        match self.quantity {
-            // 5: effect ← P(Y = 1 | do(X = 1)) − P(Y = 1 | do(X = 0))
-            Quantity::Effect => {
-                let nodes = self.layers.len();
-                let Query { cause, outcome, .. } = self.query;
-                for (state, weights) in self.deleted.chunks_exact_mut(count).enumerate() {
-                    let derivative =
-                        -lambda * sign(nodes, state, cause) * bit(nodes, state, outcome) as f64;
-                    for weight in weights {
-                        *weight *= derivative;
-                    }
-                }
-            }
-            // Only the first state (X = Y = 0) and the last (X = Y = 1) contribute.
-            Quantity::Helped => {
-                let (zero, others) = self.deleted.split_at_mut(count);
-                let (between, one) = others.split_at_mut(2 * count);
-                between.fill(0.0);
-                for ((zero, one), prior) in zero.iter_mut().zip(one).zip(&self.prior) {
-                    *zero *= -lambda * *one / prior;
-                    *one = *zero;
-                }
+        // 5: effect ← P(Y = 1 | do(X = 1)) − P(Y = 1 | do(X = 0))
+        let nodes = self.layers.len();
+        let Query { cause, outcome, .. } = self.query;
+        for (state, weights) in self.deleted.chunks_exact_mut(count).enumerate() {
+            let derivative =
+                -lambda * sign(nodes, state, cause) * bit(nodes, state, outcome) as f64;
+            for weight in weights {
+                *weight *= derivative;
             }
         }
     }
@@ -120,16 +105,10 @@ impl Model {
     /// Accumulates the gradient with respect to the logits of the hidden causes.
     fn backward_prior(&mut self) {
         let count = self.prior.len();
-        // The fraction helped multiplies two entries of Y's table that share one factor of the
-        // prior.
-        let prior_weight = match self.quantity {
-            Quantity::Effect => 1.0,
-            Quantity::Helped => 0.5,
-        };
         self.prior_gradient.fill(0.0);
-        for (weights, factor) in [(&self.joint, 1.0), (&self.deleted, prior_weight)] {
+        for weights in [&self.joint, &self.deleted] {
             for weights in weights.chunks_exact(count) {
-                axpy(factor, weights, &mut self.prior_gradient);
+                axpy(1.0, weights, &mut self.prior_gradient);
             }
         }
 
@@ -150,16 +129,11 @@ impl Model {
         [&self.joint, &trial].map(|joint| self.states.law(joint))
     }
 
-    /// Returns the model's value of `quantity`, and KL(target ‖ model).
-    pub fn measure(&mut self, quantity: Quantity, target: &Distribution) -> [f64; 2] {
+    /// Returns the model's effect, and KL(target ‖ model).
+    pub fn measure(&mut self, target: &Distribution) -> [f64; 2] {
         let [distribution, trial] = self.laws();
-        let one = &self.deleted[self.deleted.len() - self.prior.len()..];
-        let helped = self.deleted.iter().zip(one).zip(&self.prior);
-        let value = match quantity {
-            Quantity::Effect => trial.seeing(self.query.cause, self.query.outcome),
-            Quantity::Helped => helped.map(|((zero, one), prior)| zero * one / prior).sum(),
-        };
-        [value, target.divergence(&distribution)]
+        let effect = trial.seeing(self.query.cause, self.query.outcome);
+        [effect, target.divergence(&distribution)]
     }
 
     /// Creates a model with K = `levels` per hidden cause and `units` tanh units per layer, to be
@@ -167,14 +141,13 @@ impl Model {
     pub fn new(
         query: &Query,
         (levels, units): (usize, usize),
-        objective: (Quantity, f64),
+        direction: f64,
         steps: u64,
         rng: &mut impl Rng,
     ) -> Self {
         let graph = &query.graph;
         let causes = graph.hidden.len();
         let count = levels.pow(causes as u32);
-        let (quantity, direction) = objective;
 
         // 2: create one network per variable: P(variable = 1 | its parents)
         let mut layers = Vec::new();
@@ -197,7 +170,6 @@ impl Model {
             levels: logit_indices.collect(),
             states: States::new(&graph.parents, count),
             query: query.clone(),
-            quantity,
             direction,
             schedule: Schedule::new(steps),
             prior: vec![0.0; count],
@@ -251,8 +223,7 @@ pub struct Model {
     levels: Vec<Vec<usize>>,
     states: States,
     query: Query,
-    quantity: Quantity,
-    /// The sign s: 1 to maximise the quantity, −1 to minimise it, 0 for neither.
+    /// The sign s: 1 to maximise the effect, −1 to minimise it, 0 for neither.
     direction: f64,
     schedule: Schedule,
     /// The probability of each state of the hidden causes.
@@ -264,16 +235,4 @@ pub struct Model {
     joint: Vec<f64>,
     /// The same product without the factor of X, as if the messages into X were deleted.
     deleted: Vec<f64>,
-}
-
-/// A causal quantity of X and Y.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize)]
-#[serde(rename_all = "kebab-case")]
-pub enum Quantity {
-    /// The average treatment effect P(Y=1|do(X=1)) − P(Y=1|do(X=0)).
-    #[default]
-    Effect,
-    /// The fraction of units that have Y=1 if X=1 and Y=0 if X=0. Defined only for a graph with
-    /// just X and Y.
-    Helped,
 }

@@ -8,7 +8,7 @@ use gnn_scm::autoencoder::Decoder;
 use gnn_scm::graph::{Graph, Query, Shape};
 use gnn_scm::law::{Distribution, States, Truth, instrument_width};
 use gnn_scm::layer::Parameters;
-use gnn_scm::maxmin::{Model, Quantity};
+use gnn_scm::maxmin::Model;
 use gnn_scm::samples::{Method, Network};
 use harness_testkit::near;
 use harness_testkit::one::refuses_nonsense;
@@ -53,13 +53,7 @@ fn laws_and_effects_have_their_reference_values() {
 #[test]
 fn layers_have_their_reference_values() {
     let query = Query::new(Shape::Bow, false, false);
-    let mut model = Model::new(
-        &query,
-        (2, 2),
-        (Quantity::Effect, 0.0),
-        1,
-        &mut seeded_rng(1),
-    );
+    let mut model = Model::new(&query, (2, 2), 0.0, 1, &mut seeded_rng(1));
     model.logits.values = vec![log(0.3), log(0.7)];
     // The sheet's last input is 1: its weights are the biases here.
     let waves = |wave: fn(f64) -> f64, count: usize| (1..=count).map(move |k| wave(k as f64));
@@ -67,7 +61,7 @@ fn layers_have_their_reference_values() {
     model.layers[1].parameters.values = waves(cos, 8).chain([0.5, 1.0, -0.25]).collect();
     let [distribution, _] = model.laws();
     let target = Distribution::new(2, vec![0.3, 0.2, 0.1, 0.4]);
-    let numbers = model.measure(Quantity::Effect, &target);
+    let numbers = model.measure(&target);
     let [x, y] = [0, 1].map(|node| &model.layers[node].table);
     check(x, ".45638933 .64623199", 1e-8);
     check(y, ".28077455 .69482970 .28076337 .64286454", 1e-8);
@@ -135,23 +129,20 @@ fn check_gradient<M: Clone>(
 
 #[test]
 fn gradients_of_models_are_those_of_differences() {
-    let noisy = Query::new(Shape::Noisy, false, false);
-    let napkin = Query::new(Shape::Napkin, false, true);
-    for (query, quantity) in [(napkin, Quantity::Effect), (noisy, Quantity::Helped)] {
-        let target = Truth::draw(&query, &mut seeded_rng(3)).law;
-        let mut model = Model::new(&query, (3, 2), (quantity, -1.0), 10, &mut seeded_rng(4));
-        model.logits.values[1] = 0.5;
-        let differentiate = |model: &mut Model| model.differentiate(&target, 0.7);
-        let loss = |model: &mut Model| {
-            let [value, misfit] = model.measure(quantity, &target);
-            misfit + 0.7 * value
-        };
-        check_gradient(&model, differentiate, loss, |model| &mut model.logits);
-        for node in 0..model.layers.len() {
-            check_gradient(&model, differentiate, loss, |m| {
-                &mut m.layers[node].parameters
-            });
-        }
+    let query = Query::new(Shape::Napkin, false, true);
+    let target = Truth::draw(&query, &mut seeded_rng(3)).law;
+    let mut model = Model::new(&query, (3, 2), -1.0, 10, &mut seeded_rng(4));
+    model.logits.values[1] = 0.5;
+    let differentiate = |model: &mut Model| model.differentiate(&target, 0.7);
+    let loss = |model: &mut Model| {
+        let [value, misfit] = model.measure(&target);
+        misfit + 0.7 * value
+    };
+    check_gradient(&model, differentiate, loss, |model| &mut model.logits);
+    for node in 0..model.layers.len() {
+        check_gradient(&model, differentiate, loss, |m| {
+            &mut m.layers[node].parameters
+        });
     }
 }
 
@@ -182,13 +173,7 @@ fn gradients_of_decoders_are_those_of_differences() {
 fn an_intervention_is_a_mechanism_that_hears_nothing() {
     for shape in [Shape::Frontdoor, Shape::M, Shape::Napkin, Shape::Instrument] {
         let query = Query::new(shape, false, false);
-        let mut model = Model::new(
-            &query,
-            (3, 4),
-            (Quantity::Effect, 0.0),
-            1,
-            &mut seeded_rng(7),
-        );
+        let mut model = Model::new(&query, (3, 4), 0.0, 1, &mut seeded_rng(7));
         let [_, trial] = model.laws();
         // X becomes a fair coin.
         model.layers[query.cause].parameters.values.fill(0.0);

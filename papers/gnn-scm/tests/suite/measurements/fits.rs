@@ -1,10 +1,9 @@
-//! The runners `fits`, `counterfactuals` and `latent`, which compare several fits of one distribution.
+//! The runners `fits` and `latent`, which compare several fits of one distribution.
 
 use gnn_scm::autoencoder::Decoder;
 use gnn_scm::graph::{Query, Shape};
 use gnn_scm::law::{Distribution, Truth};
-use gnn_scm::maxmin::{Model, Quantity};
-use harness_numerics::random::uniform;
+use gnn_scm::maxmin::Model;
 
 use super::{cells, digits, signed};
 
@@ -21,13 +20,8 @@ fn effect(query: &Query, trial: &Distribution) -> f64 {
     terms.sum()
 }
 
-fn fit(
-    query: &Query,
-    objective: (Quantity, f64),
-    target: &Distribution,
-    rng: &mut impl rand::Rng,
-) -> Model {
-    let mut model = Model::new(query, SIZE, objective, STEPS, rng);
+fn fit(query: &Query, direction: f64, target: &Distribution, rng: &mut impl rand::Rng) -> Model {
+    let mut model = Model::new(query, SIZE, direction, STEPS, rng);
     (0..STEPS).for_each(|_| model.step(target));
     model
 }
@@ -38,7 +32,6 @@ fn assert_fits(axes: &str, shape: Shape, actual: &Query, assumed: &Query) {
         ("pushed", vec![1.0, -1.0]),
         ("pushed-up", vec![1.0]),
         ("pushed-down", vec![-1.0]),
-        ("plain", vec![0.0; 3]),
     ];
     for (replicate, (estimate, directions)) in (0..8).zip(estimators.iter().cycle()) {
         let cells = cells().with_replicate(replicate);
@@ -51,8 +44,7 @@ fn assert_fits(axes: &str, shape: Shape, actual: &Query, assumed: &Query) {
         let mut offsets = Vec::new();
         let mut misfit = 0.0_f64;
         for &direction in directions {
-            let [observed, trial] =
-                fit(assumed, (Quantity::Effect, direction), &truth.law, rng).laws();
+            let [observed, trial] = fit(assumed, direction, &truth.law, rng).laws();
             offsets.push(effect(assumed, &trial) - effect(actual, &truth.trial));
             misfit = misfit.max(truth.law.divergence(&observed));
         }
@@ -140,56 +132,6 @@ fn the_predicted_gap_is_twice_lambda_times_the_variance() {
     // The fits lag behind λ, which falls until the last step.
     let long = cells().run("fits", &axes, &[1500]);
     assert!((0.95..1.1).contains(&long.value_at(1500, "over-theory")));
-}
-
-/// Returns the mean over Y's noise of a function of P(Y = 1 | X = 0) and P(Y = 1 | X = 1).
-fn mean_over_noise(model: &Model, function: fn(f64, f64) -> f64) -> f64 {
-    let weights = model.logits.values.iter().map(|logit| libm::exp(*logit));
-    let (without, with) = model.layers[1].table.split_at(SIZE.0);
-    let terms = weights
-        .clone()
-        .enumerate()
-        .map(|(level, weight)| weight * function(without[level], with[level]));
-    terms.sum::<f64>() / weights.sum::<f64>()
-}
-
-#[test]
-fn counterfactual_fits_are_compared_with_the_frechet_bounds() {
-    let query = Query::new(Shape::Noisy, false, false);
-    for replicate in 0..12 {
-        let cells = cells().with_replicate(replicate);
-        let rng = &mut cells.stream("truth");
-        let [x, p, q] = [0.3, 0.1, 0.1].map(|low| uniform(rng, low, 1.0 - low));
-        let target = Distribution::new(
-            2,
-            vec![(1.0 - x) * (1.0 - p), (1.0 - x) * p, x * (1.0 - q), x * q],
-        );
-        // An entry of a 2 × 2 table with fixed margins can vary by the smallest margin.
-        let width = p.min(1.0 - p).min(q).min(1.0 - q);
-
-        let rng = &mut cells.stream("starts");
-        let mut models =
-            [1.0, -1.0].map(|direction| fit(&query, (Quantity::Helped, direction), &target, rng));
-        let misfits = models
-            .each_mut()
-            .map(|model| target.divergence(&model.laws()[0]));
-        let gap = |function| {
-            (mean_over_noise(&models[0], function) - mean_over_noise(&models[1], function)).abs()
-        };
-
-        for (compared, gap) in [
-            ("helped", gap(|p, q| (1.0 - p) * q)),
-            ("effect", gap(|p, q| q - p)),
-        ] {
-            let metrics = cells.run(
-                "counterfactuals",
-                &format!("{SIZE_AXES} compared={compared}"),
-                &[STEPS],
-            );
-            metrics.assert_at(STEPS, "share-of-range", gap / width);
-            metrics.assert_at(STEPS, "misfit", misfits[0].max(misfits[1]));
-        }
-    }
 }
 
 #[test]

@@ -4,7 +4,7 @@ use gnn_scm::autoencoder::Decoder;
 use gnn_scm::graph::{Query, Shape};
 use gnn_scm::law::Truth;
 use gnn_scm::layer::{Layer, Parameters, Schedule};
-use gnn_scm::maxmin::{Model, Quantity};
+use gnn_scm::maxmin::Model;
 use harness_numerics::normal::normal_vector;
 use harness_numerics::random::standard_normal;
 use harness_testkit::near;
@@ -72,13 +72,7 @@ fn initial_layer(inputs: usize, deviations: [f64; 2], rng: &mut impl rand::Rng) 
 #[test]
 fn each_node_of_a_model_reads_only_its_parents_and_its_confounders() {
     let query = Query::new(Shape::Napkin, false, true);
-    let mut model = Model::new(
-        &query,
-        (3, 2),
-        (Quantity::Effect, 1.0),
-        3,
-        &mut seeded_rng(1),
-    );
+    let mut model = Model::new(&query, (3, 2), 1.0, 3, &mut seeded_rng(1));
     near(&model.logits.values, &[0.0; 6], 0.0);
     let priors = [0.2, 0.3, 0.5, 0.6, 0.1, 0.3];
     model.logits.values = priors.map(|p| libm::log(7.0 * p)).to_vec();
@@ -111,13 +105,7 @@ fn each_node_of_a_model_reads_only_its_parents_and_its_confounders() {
 fn a_step_updates_every_parameter_of_a_model() {
     let query = Query::new(Shape::Frontdoor, false, false);
     let target = Truth::draw(&query, &mut seeded_rng(1)).law;
-    let mut model = Model::new(
-        &query,
-        (3, 2),
-        (Quantity::Effect, -1.0),
-        3,
-        &mut seeded_rng(2),
-    );
+    let mut model = Model::new(&query, (3, 2), -1.0, 3, &mut seeded_rng(2));
 
     let mut expected = model.clone();
     for [step_size, lambda] in three_steps() {
@@ -214,13 +202,7 @@ fn a_step_updates_both_layers_of_a_decoder_in_its_direction() {
 fn a_models_gradient_does_not_depend_on_the_previous_one() {
     let query = Query::new(Shape::Bow, false, false);
     let target = Truth::draw(&query, &mut seeded_rng(1)).law;
-    let mut model = Model::new(
-        &query,
-        (3, 2),
-        (Quantity::Effect, 1.0),
-        3,
-        &mut seeded_rng(2),
-    );
+    let mut model = Model::new(&query, (3, 2), 1.0, 3, &mut seeded_rng(2));
 
     let [first, second] = [(); 2].map(|()| {
         model.logits.gradient.fill(0.0);

@@ -24,7 +24,6 @@ fn graphs_have_their_documented_edges_and_confounders() {
         (Shape::ExtendedBow, 0, "- 0 1", "01", ""),
         (Shape::ConfoundedBackdoor, 1, "- 0 01", "12", ""),
         (Shape::Alone, 0, "- 0", "", "01"),
-        (Shape::Noisy, 0, "- 0", "1", ""),
     ] {
         for (reversed, hidden) in [(false, own), (true, turned)] {
             let query = Query::new(shape, reversed, false);

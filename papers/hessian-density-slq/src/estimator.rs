@@ -2,10 +2,8 @@
 
 use harness_cell::ranges::BoundedInt;
 use harness_cell::{CellContext, CellError, CellResult, Experiment, Outcome};
-use harness_numerics::elementary::exp;
 use harness_numerics::normal::normal_vector;
 use harness_numerics::order::nan_last;
-use harness_numerics::random::uniform_below;
 use kit_spectra::{Lanczos, Measure};
 use rand_chacha::ChaCha8Rng;
 use serde::Deserialize;
@@ -259,100 +257,4 @@ fn mean(densities: &[Vec<f64>]) -> Vec<f64> {
     (0..densities[0].len())
         .map(|index| sum_at(index) / count)
         .collect()
-}
-
-/// The distribution of the probes.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
-#[serde(rename_all = "kebab-case")]
-enum ProbeDistribution {
-    /// Gaussian vectors.
-    Normal,
-    /// Eigenvectors, scaled to the typical norm of a Gaussian vector.
-    Eigenvectors,
-}
-
-/// Checks of theoretical identities and bounds.
-#[derive(Debug, Deserialize)]
-#[serde(deny_unknown_fields, rename_all = "kebab-case")]
-pub(crate) struct Identities {
-    /// The number m of quadrature nodes.
-    products: BoundedInt<1, 100>,
-    /// The highest polynomial degree minus (2m − 1).
-    degrees_above: BoundedInt<0, 100>,
-    probes: ProbeDistribution,
-    /// The number of probes that are compared with the tail bound.
-    draws: BoundedInt<1, 1_000_000>,
-}
-
-impl Experiment for Identities {
-    fn run(&self, cell: &CellContext<'_>) -> CellResult {
-        on_spectrum(cell, |spectrum| {
-            let mut rng = cell.substream("probe", "tail")?;
-            cell.scalars(&[
-                ("gauss-gap", self.gauss_gap(spectrum)),
-                ("exceedances", self.exceedances(spectrum, &mut rng)),
-            ])?;
-            Ok(Outcome::Done)
-        })
-    }
-}
-
-impl Identities {
-    /// Returns the largest |Σ ω `T_j`(l) − vᵀ `T_j`(H) v| over degrees j, with H's spectrum mapped
-    /// to `[−1, 1]`. Here l and ω are the nodes and weights of the probe v, and `T_j` is a
-    /// Chebyshev polynomial.
-    fn gauss_gap(&self, spectrum: &Spectrum) -> f64 {
-        let [smallest, largest] = spectrum.extreme_eigenvalues();
-        let mut landscape = spectrum.landscape();
-        let multiply = |x: &[f64], out: &mut [f64]| landscape.multiply(x, out);
-        let reorthogonalise = true;
-        let rule = quadrature(&spectrum.probe, *self.products, reorthogonalise, multiply);
-
-        let highest = 2 * *self.products - 1 + *self.degrees_above;
-        let mut largest_gap = 0.0_f64;
-        for degree in 0..=highest {
-            let polynomial = |value: f64| {
-                let x = (2.0 * value - smallest - largest) / (largest - smallest);
-                libm::cos(degree as f64 * libm::acos(x.clamp(-1.0, 1.0)))
-            };
-            let gap = rule.integral(polynomial) - spectrum.probe_measure.integral(polynomial);
-            largest_gap = largest_gap.max(gap.abs());
-        }
-        largest_gap
-    }
-
-    /// Returns the fraction of probes whose density error at the median eigenvalue exceeds 2‖f‖_F
-    /// √x/n + 2‖f‖x/n for x = 3, where f is the kernel applied to H (Laurent and Massart 2000,
-    /// Lemma 1).
-    fn exceedances(&self, spectrum: &Spectrum, rng: &mut ChaCha8Rng) -> f64 {
-        const X: f64 = 3.0;
-        let values = &spectrum.exact.nodes;
-        let count = values.len();
-        let width = spectrum.coarse_width();
-        let kernel: Vec<f64> = values
-            .iter()
-            .map(|value| {
-                let distance = (value - values[count / 2]) / width;
-                exp(-0.5 * distance * distance)
-            })
-            .collect();
-        let sum: f64 = kernel.iter().sum();
-        let squares: f64 = kernel.iter().map(|f| f * f).sum();
-        let bound = 2.0 * (squares * X).sqrt() + 2.0 * X;
-
-        let mut exceedances = 0_u64;
-        for _ in 0..*self.draws {
-            let estimate = match self.probes {
-                ProbeDistribution::Normal => {
-                    let terms = normal_vector(rng, 1.0, count).into_iter().zip(&kernel);
-                    terms.map(|(x, f)| x * x * f).sum()
-                }
-                ProbeDistribution::Eigenvectors => {
-                    count as f64 * kernel[uniform_below(rng, count as u32) as usize]
-                }
-            };
-            exceedances += u64::from((estimate - sum).abs() > bound);
-        }
-        exceedances as f64 / *self.draws as f64
-    }
 }

@@ -15,7 +15,7 @@ pub mod training;
 use harness_cell::{Paper, Runner};
 
 use crate::convolutional::ConvolutionalSpectrum;
-use crate::estimator::{Identities, ProbeSamplingError, QuadratureError};
+use crate::estimator::{ProbeSamplingError, QuadratureError};
 use crate::experiments::figure_1::{Figure1, WholeSpectrum};
 use crate::experiments::figure_15::{Figure15, ProbeRules};
 use crate::experiments::figure_16::Figure16;
@@ -38,7 +38,6 @@ pub static PAPER: Paper = Paper {
         Runner::of::<Figures6And10>("figures-6-and-10"),
         Runner::with_setup::<TrainedNetwork, QuadratureError>("accuracy"),
         Runner::with_setup::<TrainedNetwork, ProbeSamplingError>("sampling"),
-        Runner::with_setup::<TrainedNetwork, Identities>("identities"),
         Runner::with_setup::<NetworkSetup, SpectrumAtLoss>("evolution"),
         Runner::with_setup::<NetworkSetup, TrainingSpeed>("speed"),
         Runner::of::<ConvolutionalSpectrum>("convolutional"),

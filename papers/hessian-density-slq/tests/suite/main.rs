@@ -58,7 +58,6 @@ fn nonsense_is_refused_by_name() {
             ("checkpoints", counts),
             ("variance", positive),
             ("draws", counts),
-            ("degrees-above", &[-1.0, 1.5]),
             ("most-steps", counts),
         ],
     );
@@ -344,18 +343,24 @@ fn a_batch_of_all_examples_goes_down_the_whole_gradient() {
 }
 
 #[test]
-fn the_quadrature_is_exact_up_to_twice_its_nodes_less_one() {
-    let gap = |degrees| {
-        let cell = run(&PAPER, "identities", &[("degrees-above", degrees)]);
-        cell.records.scalars["gauss-gap"]
-    };
-    assert!(gap("0") < 1e-9 && gap("1") > 1e-6);
-}
-
-#[test]
 fn the_sampling_error_follows_its_closed_form() {
     let cell = run(&PAPER, "sizes", &[("weights", "gauss")]);
     near(cell.records.scalars["relative-error"], 1.0, 0.2);
+}
+
+#[test]
+fn the_quadrature_is_exact_up_to_twice_its_nodes_less_one() {
+    let eigenvalues = [-1.0, -0.3, 0.2, 0.9, 2.0];
+    let mut lanczos = Lanczos::new(&[1.0; 5], true);
+    for _ in 0..3 {
+        lanczos.step(|x, out| (0..5).for_each(|i| out[i] = eigenvalues[i] * x[i]));
+    }
+    for degree in 0..=6 {
+        let power = |value: f64| libm::pow(value, f64::from(degree));
+        let exact = eigenvalues.map(power).iter().sum::<f64>() / 5.0;
+        let gap = (lanczos.rule().integral(power) - exact).abs();
+        assert_eq!(gap < 1e-10, degree < 6, "degree {degree}");
+    }
 }
 
 #[test]

@@ -1,5 +1,4 @@
-//! Experiments on 8×8 digit classifiers: narrow ones with exact maxima, and wide ones that need a
-//! heuristic search.
+//! The experiment on 8×8 digit classifiers.
 
 use harness_cell::ranges::BoundedInt;
 use harness_cell::{CellContext, CellError, CellResult, Experiment, Outcome, Setup, Shared};
@@ -13,16 +12,16 @@ use crate::interface::Interface;
 use crate::networks::Perceptron;
 use crate::random_layers::Bases;
 
-/// A classifier with at most `WIDEST` units per layer.
+/// A classifier with few enough units per layer for exact maxima.
 #[derive(Debug, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-pub(crate) struct Classifier<const WIDEST: u64> {
+pub(crate) struct Classifier {
     layers: BoundedInt<2, 32>,
-    width: BoundedInt<1, WIDEST>,
+    width: BoundedInt<1, 24>,
     training_steps: BoundedInt<0, 1_000_000>,
 }
 
-impl<const WIDEST: u64> Classifier<WIDEST> {
+impl Classifier {
     /// Returns the trained layers and their test accuracy.
     fn train(&self, setup: &Setup<'_, '_>) -> Result<(Chain, f64), CellError> {
         let [train, test] = digits(setup.dataset("digits")?, 1400, &mut setup.stream("data")?);
@@ -46,9 +45,7 @@ fn bytes(chain: &Chain) -> usize {
     8 * chain.layers.iter().map(entries).sum::<usize>()
 }
 
-pub(crate) type NarrowClassifier = Classifier<24>;
-
-impl Shared for NarrowClassifier {
+impl Shared for Classifier {
     const STREAMS: &'static [&'static str] = &["data", "weights"];
     type Made = (SeqLip, f64);
 
@@ -67,25 +64,6 @@ impl Shared for NarrowClassifier {
     }
 }
 
-pub(crate) type WideClassifier = Classifier<1024>;
-
-impl Shared for WideClassifier {
-    const STREAMS: &'static [&'static str] = &["data", "weights"];
-    type Made = (Chain, f64);
-
-    fn datasets(&self) -> Vec<&'static str> {
-        vec!["digits"]
-    }
-
-    fn make(&self, setup: &Setup<'_, '_>) -> Result<(Chain, f64), CellError> {
-        self.train(setup)
-    }
-
-    fn bytes((chain, _): &(Chain, f64)) -> usize {
-        bytes(chain)
-    }
-}
-
 /// The gain of exact SeqLip on digits, and the error of the greedy search.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
@@ -97,7 +75,7 @@ pub(crate) struct Digits {
 
 impl Experiment for Digits {
     fn run(&self, cell: &CellContext<'_>) -> CellResult {
-        let (original, accuracy) = &*cell.shared::<NarrowClassifier>()?;
+        let (original, accuracy) = &*cell.shared::<Classifier>()?;
         let aligned = (self.bases == Bases::Aligned).then(|| SeqLip::new(original.chain.aligned()));
         let seqlip = aligned.as_ref().unwrap_or(original);
         let loss = if self.is_searched {
@@ -113,34 +91,6 @@ impl Experiment for Digits {
                 "searchless-over-seqlip",
                 seqlip.chain.searchless() / seqlip.bound(),
             ),
-            ("accuracy", *accuracy),
-        ])?;
-        Ok(Outcome::Done)
-    }
-}
-
-/// The gains of the heuristics and of the search-free bound on wide networks.
-#[derive(Debug, Deserialize)]
-#[serde(deny_unknown_fields, rename_all = "kebab-case")]
-pub(crate) struct WideDigits {
-    bases: Bases,
-    /// The number of singular values per layer that the truncation keeps.
-    kept_values: BoundedInt<1, 1024>,
-}
-
-impl Experiment for WideDigits {
-    fn run(&self, cell: &CellContext<'_>) -> CellResult {
-        let (original, accuracy) = &*cell.shared::<WideClassifier>()?;
-        let chain = self.bases.apply_to(original.clone());
-        let greedy = chain.greedy();
-        let searchless = chain.searchless();
-        let truncated = chain.truncated(self.kept_values.size()).greedy();
-
-        cell.scalars(&[
-            ("gain", chain.autolip() / greedy),
-            ("searchless-gain", chain.autolip() / searchless),
-            ("searchless-over-seqlip", searchless / greedy),
-            ("truncation-loss", 1.0 - truncated / greedy),
             ("accuracy", *accuracy),
         ])?;
         Ok(Outcome::Done)

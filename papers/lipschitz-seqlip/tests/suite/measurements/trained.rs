@@ -186,29 +186,19 @@ fn digit_classifiers_are_bounded_after_training_and_scored_on_other_images() {
         let (exact, greedy) = (seqlip(&maps), estimate(&maps, 7, Interface::greedy));
         greedy_misses |= greedy < 0.9999 * exact;
 
-        let run = |runner, axes: &str| {
+        let run = |axes: &str| {
             let axes = format!("layers=5 width=7 training-steps=6 bases=own {axes}");
-            cells.run(runner, &axes, &[])
+            cells.run("digits", &axes, &[])
         };
-        let (narrow, wide) = (
-            run("digits", "is-searched=true"),
-            run("wide-digits", "kept-values=3"),
-        );
-        for (metrics, bound) in [(&narrow, exact), (&wide, greedy)] {
-            metrics.assert("accuracy", accuracy);
-            metrics.assert("gain", autolip(&maps) / bound);
-            metrics.assert("searchless-over-seqlip", searchless(&maps) / bound);
-        }
-        narrow.assert("search-loss", 1.0 - greedy / exact);
-        wide.assert("searchless-gain", autolip(&maps) / searchless(&maps));
-        wide.assert(
-            "truncation-loss",
-            1.0 - estimate(&maps, 3, Interface::greedy) / greedy,
-        );
+        let metrics = run("is-searched=true");
+        metrics.assert("accuracy", accuracy);
+        metrics.assert("gain", autolip(&maps) / exact);
+        metrics.assert("searchless-over-seqlip", searchless(&maps) / exact);
+        metrics.assert("search-loss", 1.0 - greedy / exact);
 
-        run("digits", "is-searched=false")
+        run("is-searched=false")
             .assert("search-loss", 1.0 - estimate(&maps, 7, all_active) / exact);
-        run("digits", "is-searched=true bases=aligned").assert("gain", 1.0);
+        run("is-searched=true bases=aligned").assert("gain", 1.0);
     }
     assert!(greedy_misses);
 }

@@ -43,6 +43,7 @@ impl Repository {
 #[test]
 fn every_edit_that_ends_a_failure_leaves_a_reservation() {
     let manifest = edit(&failing(), KIND, "\"C2\"");
+    let manifest = edit(&manifest, "result = \"It is small.\"\n", "");
     let unlisted = edit(&manifest, r#", "C2"]"#, "]");
     let statement =
         "[[statement]]\nsays = \"The number is small.\"\ncentral = true\nclaims = [\"C1\", \"C2\"]";

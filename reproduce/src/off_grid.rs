@@ -52,12 +52,6 @@ const IDENTICAL: &[Identical] = &[
         reason: "On three nodes, each is a triangle.",
     },
     Identical {
-        experiment: "nag-deep-linear/narrow",
-        axis: "method",
-        values: &["descent", "fixed-momentum", "recalled-momentum"],
-        reason: "The metric counts networks that keep Nesterov's rate, and these keep it in none.",
-    },
-    Identical {
         experiment: "path-conditioned-training/digits",
         axis: "method",
         values: &["original", "renamed"],
@@ -68,18 +62,6 @@ const IDENTICAL: &[Identical] = &[
         axis: "method",
         values: &["original", "renamed"],
         reason: "Permuting neurons changes only the rounding errors.",
-    },
-    Identical {
-        experiment: "relu-prime-backprop/zeros",
-        axis: "arithmetic",
-        values: &[
-            "brain",
-            "double",
-            "few-bit-parameters",
-            "few-bits",
-            "single",
-        ],
-        reason: "At 24 or 53 bits the emulated formats are the hardware's, and short runs find no zeros.",
     },
     Identical {
         experiment: "sa-solver/path-error",

@@ -13,7 +13,7 @@ use crate::relu::{
     Examples, fitted_readout, random_weights, relative_error, train, train_weighted,
 };
 use crate::relu_minimiser::{MAX_STEPS, minimise_penalty};
-use crate::relu_penalty::{network_penalty, regulariser};
+use crate::relu_penalty::network_penalty;
 use crate::tasks::on_sphere;
 
 /// The mean squared error at which training stops.
@@ -127,9 +127,6 @@ pub(crate) struct ReluLearning {
     samples: BoundedInt<1, 10_000>,
     /// The factor s by which the pretrained weights and the new readout are multiplied.
     scaling: Positive,
-    /// Whether to also compare the penalty with the explicit regulariser of the weights.
-    #[serde(default)]
-    measures_regulariser: bool,
 }
 
 impl ReluLearning {
@@ -222,10 +219,6 @@ impl Experiment for ReluLearning {
         }
 
         let penalty = network_penalty(&hidden, &readout, &start);
-        if self.measures_regulariser {
-            let ratio = regulariser(&hidden, &readout, &start) / penalty;
-            cell.scalar("regulariser-over-penalty", ratio)?;
-        }
         cell.scalars(&[
             ("error", relative_error(&hidden, &readout, &test)),
             ("penalty", penalty),

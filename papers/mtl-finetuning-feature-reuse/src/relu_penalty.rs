@@ -25,15 +25,6 @@ pub(crate) fn network_penalty(hidden: &[f32], readout: &[f32], pretrained: &[f32
         .sum()
 }
 
-/// Returns ‖w − w₀‖² + ‖v‖², which explicit regularisation adds to the loss. It is never below [`network_penalty`].
-pub(crate) fn regulariser(hidden: &[f32], readout: &[f32], pretrained: &[f32]) -> f64 {
-    let changes = hidden.iter().zip(pretrained).map(|(w, w0)| w - w0);
-    changes
-        .chain(readout.iter().copied())
-        .map(|change| f64::from(change * change))
-        .sum()
-}
-
 fn column(weights: &[f32], unit: usize, units: usize) -> Vec<f64> {
     weights[unit..]
         .iter()

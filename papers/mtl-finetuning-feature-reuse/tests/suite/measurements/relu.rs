@@ -15,7 +15,7 @@ use super::{cells, scaled};
 use crate::SMALL;
 
 const AXES: &str = "inputs=9 teacher-units=4 hidden-units=11 correlation=0.6 \
-    used=0.6 scaling=0.7 measures-regulariser=true";
+    used=0.6 scaling=0.7";
 const D: usize = 9;
 /// More than one SIMD vector, and not a multiple of its length.
 const UNITS: usize = 11;
@@ -110,10 +110,6 @@ impl Problem {
         );
         let penalty = expected.penalty(&self.start);
         metrics.assert("penalty", penalty);
-        metrics.assert(
-            "regulariser-over-penalty",
-            expected.regulariser(&self.start) / penalty,
-        );
         metrics.assert("error", expected.error(&self.test));
         metrics
     }
@@ -180,7 +176,8 @@ fn the_explicit_minimiser_converges_to_where_the_regulariser_equals_the_penalty(
     assert!(expected.penalty(&problem.start) < 0.98 * finetuned.penalty(&problem.start));
 
     let metrics = problem.assert_learns("minimum-penalty", &expected, 1e-3);
-    metrics.assert("regulariser-over-penalty", 1.0);
+    let ratio = expected.regulariser(&problem.start) / metrics.value("penalty");
+    near(&[ratio], &[1.0], 2e-3);
 }
 
 /// With a tiny input x, the residual stays near −1, so each step multiplies w = v by 1 + 0.2 · 2x · weight.

@@ -103,34 +103,6 @@ impl Experiment for ConvergenceBound {
     }
 }
 
-/// Measures the fraction of networks of a given width that satisfy the bound.
-#[derive(Debug, Deserialize)]
-#[serde(deny_unknown_fields, rename_all = "kebab-case")]
-pub(crate) struct BoundByWidth {
-    method: MethodChoice,
-}
-
-impl Experiment for BoundByWidth {
-    fn validate(&self) -> Result<(), AxisError> {
-        self.method.check_untuned()
-    }
-
-    fn run(&self, cell: &CellContext<'_>) -> CellResult {
-        let initial_networks = cell.shared::<RandomSetup>()?;
-        let mut satisfied = 0;
-        for initial in &*initial_networks {
-            let tightest = TightestBound::run(cell, initial, self.method)?;
-            if tightest.rate_constant >= RATE_CONSTANT {
-                satisfied += 1;
-            }
-        }
-
-        // The fraction of networks that satisfy the bound.
-        cell.scalar("kept", f64::from(satisfied) / initial_networks.len() as f64)?;
-        Ok(Outcome::Done)
-    }
-}
-
 /// Tests whether the residual follows Nesterov's linear recursion with the initial Gram matrix.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]

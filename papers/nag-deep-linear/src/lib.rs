@@ -14,7 +14,7 @@ pub mod start;
 use harness_cell::{Paper, Runner};
 
 use crate::digits::{DigitsRegression, DigitsSetup};
-use crate::experiments::{BoundByWidth, ConvergenceBound, ErrorCurves, ResidualDynamics};
+use crate::experiments::{ConvergenceBound, ErrorCurves, ResidualDynamics};
 use crate::rates::{ConvergenceRates, RandomSetupWithBaselines};
 use crate::setup::RandomSetup;
 
@@ -24,7 +24,6 @@ pub static PAPER: Paper = Paper {
     manifest: include_str!("../paper.toml"),
     experiments: &[
         Runner::with_setup::<RandomSetup, ConvergenceBound>("bound"),
-        Runner::with_setup::<RandomSetup, BoundByWidth>("narrow"),
         Runner::with_setup::<RandomSetupWithBaselines, ConvergenceRates>("rates"),
         Runner::with_setup::<DigitsSetup, DigitsRegression>("digits"),
         Runner::with_setup::<RandomSetup, ResidualDynamics>("dynamics"),

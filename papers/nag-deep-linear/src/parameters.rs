@@ -48,7 +48,7 @@ impl Choice {
             self,
             Self::TunedDescent | Self::TunedNesterov | Self::TunedHeavyBall
         ) {
-            let message = "this experiment does not tune; the experiment `tuned` does";
+            let message = "this experiment does not tune; the experiment `digits` does";
             return Err(AxisError::invalid("method", message));
         }
         Ok(())

@@ -65,23 +65,6 @@ fn the_tightest_bound_touches_the_error_curve() {
 }
 
 #[test]
-fn only_networks_below_the_bound_are_counted() {
-    let cells = replicates().next().expect("a replicate");
-    let kept = (0..9)
-        .map(|draw| Instance::draw(&cells, Architecture::Residual, draw, 0.83))
-        .filter(|instance| largest_ratio(instance, Choice::Nesterov, contraction()) <= 2.5)
-        .count();
-    assert!((1..9).contains(&kept), "{kept}");
-
-    let metrics = cells.run(
-        "narrow",
-        &axes("residual", "method=nesterov draws=9 scale=0.83"),
-        &[],
-    );
-    metrics.assert("kept", kept as f64 / 9.0);
-}
-
-#[test]
 fn a_diverged_run_gets_the_worst_value_of_each_metric() {
     let cells = replicates().next().expect("a replicate");
     let instance = Instance::draw(&cells, Architecture::Residual, 0, 2.0);

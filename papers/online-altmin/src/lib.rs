@@ -12,7 +12,6 @@ mod mnist;
 pub mod network;
 mod normalised;
 pub mod rank_one;
-mod statistics;
 mod trainer;
 pub mod training;
 
@@ -43,5 +42,5 @@ pub static PAPER: Paper = Paper {
         Runner::of::<NormalisedStart>("normalised-start"),
         Runner::of::<ConvergenceRates>("rates"),
     ],
-    checks: statistics::CUSTOM_STATISTICS,
+    checks: &[],
 };

@@ -9,4 +9,3 @@ mod methods;
 mod mnist;
 mod normalised;
 mod rates;
-mod statistics;

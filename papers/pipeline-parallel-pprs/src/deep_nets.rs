@@ -23,8 +23,8 @@ const WIDTH: usize = 16;
 const RADIUS: f32 = 0.003;
 /// A run has diverged if a weight is larger than this.
 const MAX_WEIGHT: f32 = 1e4;
-/// The step sizes, of which each method tries a consecutive range.
-const STEP_SIZES: [f32; 8] = [0.00003, 0.0001, 0.0003, 0.001, 0.003, 0.01, 0.03, 0.1];
+/// The step sizes, of which each method tries five consecutive ones.
+const STEP_SIZES: [f32; 6] = [0.0003, 0.001, 0.003, 0.01, 0.03, 0.1];
 
 /// A layer's weights, of shape inputs × outputs. The first layer uses only eight rows, and the last
 /// only one column.
@@ -199,8 +199,6 @@ pub(crate) struct LossAtBudget {
     samples: BoundedInt<1, 10_000>,
     budget: BoundedInt<1, 1_000_000_000>,
     method: Method,
-    /// The number of step sizes. Those beyond the default of five extend the grid downwards.
-    step_sizes: Option<BoundedInt<5, 7>>,
 }
 
 #[derive(Clone, Copy, Debug, Deserialize)]
@@ -247,8 +245,7 @@ impl Experiment for LossAtBudget {
 
         // Without momentum the best step sizes are larger.
         let end = STEP_SIZES.len() - usize::from(momentum > 0.0);
-        let count = self.step_sizes.map_or(5, BoundedInt::size);
-        let mut runs: Vec<_> = STEP_SIZES[end - count..end]
+        let mut runs: Vec<_> = STEP_SIZES[end - 5..end]
             .iter()
             .map(|&step_size| {
                 let run = Pprs::new(&start, step_size, RADIUS, Momentum::Constant(momentum));

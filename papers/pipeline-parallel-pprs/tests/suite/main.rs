@@ -267,7 +267,6 @@ fn nonsense_is_refused_by_name() {
     table.push(("smallest-step", &[-1.0, 0.0]));
     table.push(("settings", &[0.0, 17.0, 63.5]));
     table.push(("refinements", &[0.0, 1.5, 11.0]));
-    table.push(("step-sizes", &[4.0, 5.5, 8.0]));
     refuses_nonsense(&PAPER, &table);
     for (experiment, budget) in [("regression", "41"), ("deep-nets", "479")] {
         let runner = PAPER.runner(experiment).expect("the code has it");

@@ -102,17 +102,3 @@ fn each_method_reports_its_best_mean_loss_over_the_last_tenth_of_its_sweeps() {
         );
     }
 }
-
-#[test]
-fn further_step_sizes_extend_the_grid_downwards() {
-    // This network is fitted early, so that smaller steps oscillate less.
-    let losses = final_losses(3, "nag", 12_000, &[0.0003, 0.0001]);
-    assert!(losses[1] < losses[0]);
-
-    for (axis, expected) in ["", "step-sizes=7"].into_iter().zip(losses) {
-        let axes = format!("samples=3 budget=12000 method=nag {axis}");
-        cells(3)
-            .run("deep-nets", &axes, &[])
-            .assert("loss", expected);
-    }
-}

@@ -8,7 +8,6 @@ use harness_cell::ranges::{BoundedInt, NonNegative, Positive};
 use harness_cell::{AxisError, CellContext, CellError, CellResult, Experiment, Outcome};
 use harness_numerics::elementary::{exp, ln};
 use harness_numerics::random::uniform;
-use harness_numerics::spectrum::symmetric_eigenvalues;
 use serde::Deserialize;
 
 use crate::descent::{Descent, Objective, Random, StepRule};
@@ -34,8 +33,6 @@ enum Method {
     /// For linear loops: a loop of length √k at step k, which is the growth that gives the best
     /// rate.
     Growing,
-    /// For linear loops: twelve steps of maximal size at each loop length.
-    TwelveSteps,
     /// For comparisons at equal compute: the best fixed loop length in hindsight.
     BestLoop,
     Full,
@@ -133,16 +130,6 @@ pub(crate) struct LinearLoopConvergence {
 }
 
 impl LinearLoopConvergence {
-    /// Returns the initial step size and its decay.
-    fn step_sizes(&self, problem: &LinearLoop, last: usize) -> Result<[f64; 2], CellError> {
-        if self.method != Method::TwelveSteps {
-            return Ok([0.1, 1.0 / 64.0]);
-        }
-        let curvatures = symmetric_eigenvalues(&problem.curvature(last), 4)
-            .map_err(|error| CellError::Bug(error.to_string()))?;
-        Ok([1.0 / curvatures[3], 0.0])
-    }
-
     /// Doubles the number of steps and returns the mean of the new iterates.
     fn double_steps(&self, descent: &mut Descent<'_, LinearLoop, 4>, costs: &Costs) -> [f64; 4] {
         let half = descent.steps.max(1);
@@ -187,7 +174,6 @@ impl Experiment for LinearLoopConvergence {
         problem.noise = self.noise.unwrap_or(true);
         problem.shared_data = self.shared_data.unwrap_or(true);
 
-        let step_sizes = self.step_sizes(&problem, last)?;
         let telescope = match self.method {
             Method::KnownRate => Telescope::geometric(rate + 0.5, &costs),
             method => method.telescopes(*self.length, &costs).remove(0),
@@ -197,21 +183,13 @@ impl Experiment for LinearLoopConvergence {
         for chain in 0..*self.chains {
             let rngs = streams(cell, chain)?;
             let mut descent = Descent::new(&problem, costs, UNCONSTRAINED, telescope.clone(), rngs);
-            descent.step_sizes = step_sizes;
+            descent.step_sizes = [0.1, 1.0 / 64.0];
             descent.tuned = self.method.tuned_sampling();
             descent.uses_roulette_tuner = self.method == Method::ReleasedRoulette;
 
-            for (index, [excess, compute]) in means.iter_mut().enumerate() {
+            for [excess, compute] in &mut means {
                 cell.check_stop()?;
-                let x = if self.method == Method::TwelveSteps {
-                    descent.telescope = Telescope::fixed(index.min(last), &costs);
-                    for _ in 0..12 {
-                        descent.step();
-                    }
-                    descent.x
-                } else {
-                    self.double_steps(&mut descent, &costs)
-                };
+                let x = self.double_steps(&mut descent, &costs);
                 *excess += problem.loss(&x) / *self.chains as f64;
                 *compute += descent.compute / *self.chains as f64;
             }
@@ -432,7 +410,7 @@ impl EqualComputeComparison {
 
 impl Experiment for EqualComputeComparison {
     fn validate(&self) -> Validation {
-        let linear = [Method::KnownRate, Method::Growing, Method::TwelveSteps];
+        let linear = [Method::KnownRate, Method::Growing];
         let lengths = [self.problem as u64, *self.full];
         validate("full", lengths, self.method, &linear)
     }

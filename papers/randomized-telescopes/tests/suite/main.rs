@@ -241,14 +241,14 @@ fn tangents_of_the_learning_rate_are_those_of_differences() {
 
 #[test]
 fn every_method_is_another_one() {
-    let all = "known-rate single-sample roulette released-roulette untuned growing twelve-steps \
-        half-the-loop full";
+    let all =
+        "known-rate single-sample roulette released-roulette untuned growing half-the-loop full";
     let needed = |method| {
         let run = harness_testkit::run(&PAPER, "tuning", &[("method", method)]);
         run.records.scalars["needed"].to_bits()
     };
     let different: BTreeSet<u64> = all.split(' ').map(needed).collect();
-    assert_eq!(different.len(), 9);
+    assert_eq!(different.len(), 8);
 }
 
 #[test]

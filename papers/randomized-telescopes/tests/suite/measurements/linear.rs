@@ -1,7 +1,6 @@
 //! The excess loss and the compute on linear loops.
 
 use harness_numerics::random::unit;
-use harness_numerics::spectrum::symmetric_eigenvalues;
 use harness_testkit::Cells;
 use randomized_telescopes::PAPER;
 use randomized_telescopes::descent::Objective;
@@ -115,27 +114,4 @@ fn the_control_gives_each_level_its_own_noise() {
     problem.shared_data = false;
     let settings = settings("single-sample", Telescope::fixed(5, &COSTS));
     check("shared-data=false", &problem, &settings, tail_average);
-}
-
-#[test]
-fn the_noiseless_growing_loop_takes_twelve_maximal_steps_at_each_length() {
-    let (mut problem, _) = draw_problem(0.0);
-    problem.noise = false;
-    let curvatures = symmetric_eigenvalues(&problem.curvature(COSTS.last), 4).unwrap();
-    let settings = Settings {
-        step_size: 1.0 / curvatures.into_iter().fold(0.0, f64::max),
-        half_life: f64::INFINITY,
-        ..settings("twelve-steps", Telescope::fixed(0, &COSTS))
-    };
-
-    check(
-        "noise=false",
-        &problem,
-        &settings,
-        |sgd, problem, record| {
-            sgd.settings.telescope = Telescope::fixed([0, 1, 2, 3, 4, 5, 5][record - 1], &COSTS);
-            (0..12).for_each(|_| sgd.step(problem));
-            sgd.x
-        },
-    );
 }

@@ -1,47 +1,13 @@
-//! Cost of counting zeros and of a training step.
+//! Cost of a training step.
 
 use harness_tools::criterion::{Criterion, Throughput, criterion_group, criterion_main};
-use kit_nets::{Activation, Network, Targets};
+use kit_nets::Targets;
 use kit_training::{Batch, Batches, Examples};
 use rand::SeedableRng;
 use rand_chacha::ChaCha8Rng;
-use relu_prime_backprop::arithmetic::{Arithmetic, Bits, Double, FewBits, Half, Single};
+use relu_prime_backprop::arithmetic::{Arithmetic, Bits, FewBits};
+use relu_prime_backprop::draws::{Draw, Pixels};
 use relu_prime_backprop::network::{AtZero, BATCH, Model, Rule, task};
-use relu_prime_backprop::zeros::{Draw, Pixels, Survey};
-
-fn counting(criterion: &mut Criterion) {
-    let mut group = criterion.benchmark_group("relu-prime-backprop/forward");
-    let mut rng = ChaCha8Rng::seed_from_u64(1);
-    for (inputs, width, samples) in [(16, 32, 4096), (784, 256, 256)] {
-        let shape = Network::dense(&[inputs, width, width, width], Activation::Identity);
-        let survey = Survey {
-            shape: &shape,
-            parameters: &Draw::Single.parameters(&shape, &mut rng),
-            pixels: Pixels::Grey,
-            samples,
-            until_first: false,
-        };
-        let products = samples as usize * width * (inputs + 2 * width);
-        group.throughput(Throughput::Elements(products as u64));
-        let name = |arithmetic| format!("{inputs}, 3 × {width}/{arithmetic}");
-        group.bench_function(name("f64 [2 flop]"), |it| {
-            it.iter(|| survey.count(Double, 1.0, 0.0, &mut rng));
-        });
-        group.bench_function(name("f32 [2 flop-f32]"), |it| {
-            it.iter(|| survey.count(Single, 1.0, 0.0, &mut rng));
-        });
-        group.bench_function(name("f16 [2 flop-f32]"), |it| {
-            it.iter(|| survey.count(Half, 1.0, 0.0, &mut rng));
-        });
-        let few = Bits::try_from(24.0)
-            .map(FewBits::<f64>::new)
-            .expect("possible");
-        group.bench_function(name("24 bits [2 flop]"), |it| {
-            it.iter(|| survey.count(few, 1.0, 0.0, &mut rng));
-        });
-    }
-    group.finish();
-}
 
 fn training(criterion: &mut Criterion) {
     let mut rng = ChaCha8Rng::seed_from_u64(2);
@@ -73,5 +39,5 @@ fn training(criterion: &mut Criterion) {
     group.finish();
 }
 
-criterion_group!(benches, counting, training);
+criterion_group!(benches, training);
 criterion_main!(benches);

@@ -14,9 +14,9 @@ use rand_chacha::ChaCha8Rng;
 use serde::Deserialize;
 
 use crate::arithmetic::{Arithmetic, Bits, Double, FewBits};
+use crate::draws::Draw as WeightDistribution;
 use crate::network::{AtZero, BATCH, Model, Rule};
 use crate::training::STEP_SIZE;
-use crate::zeros::Draw as WeightDistribution;
 
 const ADAM_STEP_SIZE: f64 = 0.003;
 const TRAINING_IMAGES: usize = 1000;

@@ -51,10 +51,6 @@ pub struct Single;
 #[derive(Clone, Copy, Debug)]
 pub struct Half;
 
-/// bfloat16, with all sums including the bias in f32.
-#[derive(Clone, Copy, Debug)]
-pub struct Brain;
-
 /// A format with a t-bit significand and unbounded exponent.
 ///
 /// `T` must have at least 2t + 2 bits so that double rounding is harmless, which allows t ≤ 11 in
@@ -92,16 +88,6 @@ impl Arithmetic for Half {
     }
 }
 
-impl Arithmetic for Brain {
-    type Number = f32;
-
-    #[inline(always)]
-    fn kept(self, value: f32) -> f32 {
-        let bits = value.to_bits();
-        f32::from_bits((bits + 0x7FFF + ((bits >> 16) & 1)) & !0xFFFF)
-    }
-}
-
 impl<T: Real> FewBits<T> {
     /// Creates the format with the given number of significand bits.
     pub fn new(bits: Bits) -> Self {
@@ -136,11 +122,6 @@ pub struct Bits(pub(crate) i32);
 impl Bits {
     /// The precision of f64.
     pub const DOUBLE: Self = Self(53);
-
-    /// Returns the unit roundoff 2⁻ᵗ.
-    pub fn unit_roundoff(self) -> f64 {
-        libm::ldexp(1.0, -self.0)
-    }
 }
 
 impl TryFrom<f64> for Bits {
@@ -304,7 +285,6 @@ mod tests {
         ] {
             assert_eq!(Half.kept(value), expected);
         }
-        assert_eq!(Brain.kept(1.0 + 8.0 * half), 1.0);
         let (single, double) = (FewBits::new(Bits(24)), FewBits::new(Bits::DOUBLE));
         let (in_single, in_double) = (FewBits::<f32>::new(Bits(10)), FewBits::new(Bits(10)));
         let mut rng = ChaCha8Rng::seed_from_u64(1);
@@ -312,7 +292,6 @@ mod tests {
             let size = libm::exp2(uniform(&mut rng, -30.0, 15.9)) as f32;
             for value in [size, -size] {
                 assert_eq!(Half.kept(value), half::f16::from_f32(value).to_f32());
-                assert_eq!(Brain.kept(value), half::bf16::from_f32(value).to_f32());
                 let fine = f64::from(value) * 1.234_567_89;
                 assert_eq!(single.kept(fine), f64::from(fine as f32));
                 assert_eq!(double.kept(fine), fine);

@@ -3,13 +3,13 @@
 
 mod accuracy;
 pub mod arithmetic;
+pub mod draws;
 mod mnist_zeros;
 pub mod network;
 mod paths;
 mod programs;
 mod stationarity;
 mod training;
-pub mod zeros;
 
 use harness_cell::{Paper, Runner};
 
@@ -22,10 +22,7 @@ pub static PAPER: Paper = Paper {
         Runner::of::<paths::ChainRuleOnLoops>("paths"),
         Runner::of::<stationarity::SpuriousCriticalPoint>("artefact"),
         Runner::of::<stationarity::Stationarity>("approach"),
-        // The parameter says whether the twins share a backward pass when there is no zero.
-        Runner::of::<training::Twins<false>>("twins"),
-        Runner::of::<training::Twins<true>>("separation"),
-        Runner::of::<zeros::ZeroCount>("zeros"),
+        Runner::of::<training::Twins>("twins"),
         Runner::with_setup::<mnist_zeros::TrainingImages, mnist_zeros::MnistZeros>("mnist-hits"),
         Runner::with_setup::<accuracy::TrainingSetup, accuracy::Accuracy>("accuracy"),
     ],
@@ -47,7 +44,7 @@ mod tests {
             ("spacing", &[0.0, -1.0]),
             ("step-factor", &[0.0, -1.0]),
         ];
-        let counts = "activations count examples halvings hidden-layers loops most-steps networks \
+        let counts = "count examples hidden-layers loops most-steps \
                       pairs percent-of-images runs segments steps width";
         table.extend(counts.split_whitespace().map(|axis| (axis, invalid_counts)));
         harness_testkit::one::refuses_nonsense(&PAPER, &table);

@@ -12,7 +12,7 @@ use rand_chacha::ChaCha8Rng;
 use serde::Deserialize;
 
 use crate::arithmetic::{Arithmetic, Half, Single};
-use crate::zeros::Draw;
+use crate::draws::Draw;
 
 /// The first training images of MNIST.
 #[derive(Debug, Deserialize)]

@@ -22,7 +22,7 @@ use rand_chacha::ChaCha8Rng;
 use serde::Deserialize;
 
 use crate::arithmetic::{Arithmetic, Inputs, affine as layer};
-use crate::zeros::{Pixels, count_small};
+use crate::draws::Pixels;
 
 /// The dimension d of the synthetic images.
 const INPUTS: usize = 16;
@@ -174,10 +174,11 @@ impl<A: Arithmetic> Model<A> {
 
     /// Counts the hidden pre-activations that were exactly 0 in the last forward pass.
     pub fn zeros(&self) -> usize {
-        self.arguments
-            .iter()
-            .map(|z| count_small(z, A::Number::ZERO) as usize)
-            .sum()
+        let count = |z: &Vec<A::Number>| z.iter().filter(|z| **z == A::Number::ZERO).count();
+        widest_call(
+            #[inline(always)]
+            || self.arguments.iter().map(count).sum(),
+        )
     }
 
     /// Returns the fraction of correctly classified examples, evaluated as a single batch.
@@ -369,7 +370,7 @@ mod tests {
 
     use super::*;
     use crate::arithmetic::Double;
-    use crate::zeros::Draw;
+    use crate::draws::Draw;
 
     #[test]
     fn backpropagation_is_the_slope_of_the_loss() {

@@ -12,9 +12,9 @@ use rand_chacha::ChaCha8Rng;
 use serde::Deserialize;
 
 use crate::arithmetic::{Arithmetic, Bits, Double, FewBits};
+use crate::draws::Draw as WeightDistribution;
 use crate::network::{AtZero, BATCH, HIDDEN, Model, Rule, task};
 use crate::programs::{Dual, relu2, relu3};
-use crate::zeros::{Draw as WeightDistribution, Pixels};
 
 /// The step size of SGD.
 pub(crate) const STEP_SIZE: f64 = 0.1;
@@ -44,12 +44,9 @@ impl SecondTwin {
 }
 
 /// Tests whether two runs that differ only in ReLU′(0) stay bit-identical (E4).
-///
-/// With `SHARES_BACKWARD`, both twins use one backward pass whenever the forward pass has no zero.
-/// The runs without it verify that the two passes agree in that case.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
-pub(crate) struct Twins<const SHARES_BACKWARD: bool> {
+pub(crate) struct Twins {
     other: SecondTwin,
     /// The precision of the forward pass.
     bits: Bits,
@@ -60,7 +57,7 @@ pub(crate) struct Twins<const SHARES_BACKWARD: bool> {
     most_steps: BoundedInt<0, 10_000_000>,
 }
 
-impl<const SHARES_BACKWARD: bool> Twins<SHARES_BACKWARD> {
+impl Twins {
     /// Runs both twins from the same start on the same batches, until their parameters first
     /// differ.
     ///
@@ -73,7 +70,7 @@ impl<const SHARES_BACKWARD: bool> Twins<SHARES_BACKWARD> {
         pair: u64,
     ) -> Result<[f64; 4], CellError> {
         let name = format!("pair={pair}");
-        let pixels = self.draw.pixels(Pixels::Grey);
+        let pixels = self.draw.pixels();
         let examples = task(
             self.examples.size(),
             pixels,
@@ -114,17 +111,10 @@ impl<const SHARES_BACKWARD: bool> Twins<SHARES_BACKWARD> {
             steps += 1;
             zeros = model.zeros();
 
-            if SHARES_BACKWARD && zeros == 0 {
-                let gradient = model.backward(batch.targets, &rules[0]);
-                for twin in &mut twins {
-                    descend(step_size, twin, gradient);
-                }
-            } else {
-                for (twin, at_zero) in twins.iter_mut().zip(&rules) {
-                    descend(step_size, twin, model.backward(batch.targets, at_zero));
-                }
-                are_same = have_same_bits(&twins[0], &twins[1]);
+            for (twin, at_zero) in twins.iter_mut().zip(&rules) {
+                descend(step_size, twin, model.backward(batch.targets, at_zero));
             }
+            are_same = have_same_bits(&twins[0], &twins[1]);
         }
 
         let differences: Vec<f64> = twins[0]
@@ -144,7 +134,7 @@ fn have_same_bits<T: Real>(one: &[T], other: &[T]) -> bool {
         .all(|(a, b)| a.to_f64().to_bits() == b.to_f64().to_bits())
 }
 
-impl<const SHARES_BACKWARD: bool> Experiment for Twins<SHARES_BACKWARD> {
+impl Experiment for Twins {
     fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let scale = 1.0 / self.pairs.get() as f64;
         let mut means = [0.0; 4];

@@ -13,8 +13,8 @@ use kit_training::{Batches, Examples, digits};
 use rand_chacha::ChaCha8Rng;
 use relu_prime_backprop::PAPER;
 use relu_prime_backprop::arithmetic::{Arithmetic, Bits, Double, FewBits};
+use relu_prime_backprop::draws::{Draw, Pixels};
 use relu_prime_backprop::network::{AtZero, Model, Rule, task};
-use relu_prime_backprop::zeros::{Draw, Pixels};
 
 use super::zeros::pre_activations;
 
@@ -171,17 +171,14 @@ fn assert_twins<A: Arithmetic>(arithmetic: A, bits: u32, other: &str, max_steps:
         accuracy += twins[0].accuracy(&data) / 2.0;
     }
 
-    for runner in ["twins", "separation"] {
-        let axes = format!(
-            "other={other} bits={bits} draw=fine pairs=2 examples=70 most-steps={max_steps}"
-        );
-        let metrics = cells.run(runner, &axes, &[]);
-        metrics.assert("distance", distance);
-        metrics.assert("zeros", zeros);
-        metrics.assert("accuracy", accuracy);
-        // A step computes 2¹² pre-activations.
-        metrics.assert("doublings", 12.0 + libm::log2(steps));
-    }
+    let axes =
+        format!("other={other} bits={bits} draw=fine pairs=2 examples=70 most-steps={max_steps}");
+    let metrics = cells.run("twins", &axes, &[]);
+    metrics.assert("distance", distance);
+    metrics.assert("zeros", zeros);
+    metrics.assert("accuracy", accuracy);
+    // A step computes 2¹² pre-activations.
+    metrics.assert("doublings", 12.0 + libm::log2(steps));
     distance
 }
 

@@ -1,12 +1,11 @@
-//! Exact zeros at initialisation, on random inputs and on synthetic images in place of MNIST.
+//! Exact zeros at initialisation, on synthetic images in place of MNIST.
 
-use harness_numerics::random::{uniform, unit};
+use harness_numerics::random::unit;
 use harness_testkit::{Cells, Metrics};
-use kit_nets::{Activation, Network};
+use kit_nets::Network;
 use rand::Rng;
 use relu_prime_backprop::PAPER;
-use relu_prime_backprop::arithmetic::{Arithmetic, Bits, FewBits};
-use relu_prime_backprop::zeros::Pixels;
+use relu_prime_backprop::arithmetic::{Arithmetic, FewBits};
 
 /// Returns each layer's pre-activations, with every number rounded and the bias added last.
 pub(super) fn pre_activations(
@@ -28,41 +27,6 @@ pub(super) fn pre_activations(
         layers.push(z);
     }
     layers.split_off(1)
-}
-
-#[test]
-fn the_rate_counts_zeros_among_all_pre_activations() {
-    let cells = Cells::new(&PAPER);
-    let (mut start, mut data) = (cells.stream("start"), cells.stream("data"));
-    let shape = Network::dense(&[16, 32, 32], Activation::Identity);
-    let format = FewBits::new(Bits::try_from(5.0).expect("a precision"));
-
-    let mut zeros = 0.0;
-    for _ in 0..2 {
-        let mut parameters = Vec::new();
-        for inputs in [16, 32] {
-            let bound = f64::from(inputs).sqrt().recip();
-            parameters.extend((0..(inputs + 1) * 32).map(|_| uniform(&mut start, -bound, bound)));
-        }
-
-        // 10,000 pre-activations allow 156 images.
-        for _ in 0..156 {
-            let mut levels = [0; 16];
-            Pixels::Grey.draw(&mut data, &mut levels);
-            let image = levels.map(|level| f64::from(level) / 255.0);
-            let z = pre_activations(&shape, &parameters, &image, format).concat();
-            zeros += z.iter().filter(|z| **z == 0.0).count() as f64;
-        }
-    }
-
-    // The exponent is unbounded, so halving the inputs and biases changes nothing.
-    let axes =
-        "layers=two activations=10000 networks=2 draw=fine halvings=3 arithmetic=few-bits bits=5";
-    let metrics = cells.run("zeros", axes, &[]);
-    metrics.assert("zeros", zeros);
-    metrics.assert("doublings", libm::log2(zeros));
-    metrics.assert("rate", zeros / (2.0 * 156.0 * 64.0));
-    metrics.assert("law", 0.216 / 32.0);
 }
 
 /// Returns 48 training and 8 test images of nine pixels, each followed by its label.

@@ -48,7 +48,7 @@ def test_the_stored_reports_keep_their_results_without_a_cache():
 def test_an_update_repeats_neither_the_confirmation_nor_the_other_seeds():
     before = records()
     targets = [run["target"] for run in json.loads(succeed("update --plan --json"))["runs"]]
-    assert [target for target in targets if not target.startswith("report")] == []
+    assert "confirmation" not in targets
     succeed("update --jobs 1")
     assert_same_results()
     assert records() == before

@@ -153,6 +153,7 @@ source = "Figure 2"
 file = "figure-2.csv"
 columns = "method"
 reading-error = "2 %"
+averaged = 5
 inferred = "the start"
 fitted = "the step size"
 claims = "C2"

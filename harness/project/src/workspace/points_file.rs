@@ -88,9 +88,11 @@ fn separator(text: &str) -> char {
         let cells = rows
             .take(SAMPLE_LINES)
             .flat_map(|(_, line)| split(line, *separator));
-        let cells: Vec<String> = cells.collect();
-        let numbers = count_numbers(&cells);
-        (Reverse(numbers), cells.len() - numbers)
+        // In `1, 2`, the first cell would be a number with a decimal comma.
+        let is_number = |cell: &String| !cell.ends_with(',') && number::evidence(cell).is_some();
+        let (numbers, others): (Vec<_>, Vec<_>) =
+            cells.filter(|it| !it.is_empty()).partition(is_number);
+        (Reverse(numbers.len()), others.len())
     };
     SEPARATORS.into_iter().min_by_key(score).unwrap_or(',')
 }

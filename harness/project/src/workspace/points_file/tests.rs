@@ -64,6 +64,7 @@ fn one_curve_is_read_in_every_form() {
         "1 0,5\n20 0,25\n",
         "\"1\",\"0,5\"\n\"20\",\"0,25\"\n",
         "# Read from a figure\n\n1,0.5\n# 2,7\n\n20,0.25\n",
+        "y,x\n0.5, 1\n\n0.25, 20\n",
         "# y x\n0.5 1\n0.25 20\n",
         "sep=;\nFigure 1\nStep;Loss\n(-);(%)\n1;0,5\n20;0,25\n",
         "Figure 1, left\nX,Y\n20,0.25\n1,0.5\n",
@@ -190,7 +191,7 @@ fn blocks_are_not_joined_into_one_curve() {
 
 #[test]
 fn an_ambiguous_number_or_a_huge_header_is_refused() {
-    let huge = format!("{}x,y\n{}", "c,".repeat(20_000), "1\n".repeat(20_000));
+    let huge = format!("{}x,y\n{}", "c,".repeat(20_000), "1,2\n".repeat(20_000));
     assert_refused(
         "",
         &[

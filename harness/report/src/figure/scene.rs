@@ -157,12 +157,21 @@ impl Scene {
             let _ = write!(self.marks, " text-anchor=\"{anchor}\"");
         }
         let weight = if bold { " font-weight=\"bold\"" } else { "" };
-        let _ = write!(self.marks, "{weight}>{}", xml(&words));
-        if !superscript.is_empty() {
-            let superscript = xml(&superscript);
+        let (base, exponent) = (xml(&words), xml(&superscript));
+        if superscript.is_empty() {
+            let _ = write!(self.marks, "{weight}>{base}");
+        } else {
+            // MuPDF aligns each span by itself, so both are placed where they meet.
+            let (left, right) = (text_width(&words), 0.8 * text_width(&superscript));
+            let x = round_to_tenth(match anchor {
+                "start" => x + left,
+                "middle" => x + (left - right) / 2.0,
+                _ => x - right,
+            });
             let _ = write!(
                 self.marks,
-                "<tspan dy=\"-5\" font-size=\"12\">{superscript}</tspan>"
+                "{weight}><tspan x=\"{x}\" text-anchor=\"end\">{base}</tspan>\
+                 <tspan x=\"{x}\" dy=\"-5\" text-anchor=\"start\" font-size=\"12\">{exponent}</tspan>"
             );
         }
 

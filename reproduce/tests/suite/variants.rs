@@ -247,13 +247,13 @@ fn a_file_adds_experiments_and_claims_and_changes_tolerances() {
 #[test]
 fn a_file_on_an_axis_is_announced_and_nothing_judged_is_said_so() {
     let world = World::new();
-    let shown = world.succeed(&["show", "mspd/equal-time"]);
+    let shown = world.succeed(&["show", "mspd/printed-step"]);
     assert!(shown.contains("or `file:PATH`"), "{shown}");
-    let edges = (0..16).map(|node| format!("{node} {}\n", (node + 1) % 16));
+    let edges = (0..4).map(|node| format!("{node} {}\n", (node + 1) % 4));
     fs::write(world.path().join("net.txt"), edges.collect::<String>()).expect("written");
     let run = |graph: &'static str| {
-        let run = ["run", "mspd/equal-time", "--name", "mine", "--set"];
-        [&run[..], &[graph, "--set", "nodes=16"]].concat()
+        let run = ["run", "mspd/printed-step", "--name", "mine", "--set"];
+        [&run[..], &[graph, "--set", "nodes=4"]].concat()
     };
     let refused = world.fail(2, &run("graph=net.txt"));
     assert!(refused.contains("or `file:PATH`"), "{refused}");
@@ -264,13 +264,13 @@ fn a_file_on_an_axis_is_announced_and_nothing_judged_is_said_so() {
     fs::write(&claims, judged).expect("written");
     let told = world.succeed(&run("graph=file:net.txt"));
     assert!(
-        told.contains("2 untested") && !told.contains("as in the committed"),
+        told.contains("1 untested") && !told.contains("as in the committed"),
         "{told}"
     );
     let compared = world.succeed(&["compare", "quick", "mine"]);
     let lost = compared.lines().find(|line| line.contains("verdicts  "));
     assert!(
-        lost.is_some_and(|line| line.ends_with("C7, C8")),
+        lost.is_some_and(|line| line.ends_with("C16")),
         "{compared}"
     );
 }

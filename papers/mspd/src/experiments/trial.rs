@@ -54,7 +54,6 @@ impl Point {
 pub(crate) struct Trial {
     /// The worst node's error at the better of its last and averaged iterates.
     pub(crate) error: f64,
-    pub(crate) error_of_average: f64,
     pub(crate) step_size: f64,
     pub(crate) local_steps: f64,
     pub(crate) momentum: f64,
@@ -65,7 +64,6 @@ pub(crate) struct Trial {
 impl Trial {
     pub(crate) const NONE: Self = Self {
         error: f64::INFINITY,
-        error_of_average: f64::INFINITY,
         step_size: f64::NAN,
         local_steps: f64::NAN,
         momentum: f64::NAN,
@@ -91,12 +89,11 @@ impl Trial {
         (0..count).map(move |t| self.step_size * pow(1.0 - t as f64 / count as f64, self.decay))
     }
 
-    /// Adds the errors of a run. They stay infinite if it completed no iteration.
+    /// Adds the error of a run. It stays infinite if it completed no iteration.
     pub(crate) fn evaluate(mut self, iterates: &Iterates, problem: &impl LocalFunctions) -> Self {
         if iterates.count > 0 {
             let error_of_last = iterates.last_errors(problem).worst;
-            self.error_of_average = iterates.errors(problem).worst;
-            self.error = self.error_of_average.min(error_of_last);
+            self.error = iterates.errors(problem).worst.min(error_of_last);
         }
         self
     }
@@ -113,7 +110,6 @@ impl Trial {
 
         cell.scalars(&[
             ("worst-error", self.error),
-            ("error-of-average", self.error_of_average),
             ("step-size", self.step_size),
             ("local-steps", self.local_steps),
             ("momentum", self.momentum),

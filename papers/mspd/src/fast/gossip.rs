@@ -61,13 +61,6 @@ impl Gossip {
         Self::new(graph.nodes, matrix, rounds, root_gap, largest)
     }
 
-    /// Multiplies `λ_1'` by γ', which gives the dual step size that Algorithm 2 prints, with η in place of τ.
-    #[must_use]
-    pub fn misjudged(mut self) -> Self {
-        self.largest *= self.root_gap * self.root_gap;
-        self
-    }
-
     /// Returns `I − 2G/((1 + γ')λ_1')`, the fastest averaging matrix that needs one product with G.
     #[must_use]
     pub fn averaging(self) -> Self {

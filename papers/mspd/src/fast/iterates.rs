@@ -7,7 +7,6 @@
 
 use harness_numerics::kernels::inlined::{axpy, dot};
 
-use crate::extremes::max_or_nan;
 use crate::problems::scale;
 
 /// The last iterate and the running average of a method. Both are n × d and start at 0.
@@ -54,20 +53,6 @@ impl Iterates {
             axpy(weight, row, &mut mean);
         }
         mean
-    }
-
-    /// Returns `max_i ‖θ_i − θ̄‖_∞` of the last iterate.
-    pub fn disagreement(&self) -> f64 {
-        let nodes = self.last.len() / self.dimension;
-        let mut largest = 0.0_f64;
-        for index in 0..self.dimension {
-            let column = self.last.iter().skip(index).step_by(self.dimension);
-            let mean = column.clone().sum::<f64>() / nodes as f64;
-            for x in column {
-                largest = max_or_nan(largest, (x - mean).abs());
-            }
-        }
-        largest
     }
 }
 

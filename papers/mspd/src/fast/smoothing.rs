@@ -19,8 +19,6 @@ pub struct RandomisedSmoothing<'a, P> {
     samples: f64,
     /// The initial smoothing radius u/α.
     radius: f64,
-    /// A factor on the printed step size.
-    pub(crate) step_factor: f64,
     /// The momentum weight α, which decays like 2/t.
     alpha: f64,
     /// The iterate x, to which the guarantee applies.
@@ -50,7 +48,6 @@ impl<'a, P: LocalFunctions> RandomisedSmoothing<'a, P> {
             problem,
             samples: samples as f64,
             radius,
-            step_factor: 1.0,
             alpha: 1.0,
             point: zeros(),
             anchor: zeros(),
@@ -81,7 +78,7 @@ impl<'a, P: LocalFunctions> RandomisedSmoothing<'a, P> {
         // z ← the projection of −ηG, for η = α/(2(d^¼ + √((t + 2)/K_s))) with the new α
         let fourth_root = (self.point.len() as f64).sqrt().sqrt();
         let noise_term = ((self.rounds + 2) as f64 / self.samples).sqrt();
-        let size = self.step_factor * self.alpha / (2.0 * (fourth_root + noise_term));
+        let size = self.alpha / (2.0 * (fourth_root + noise_term));
         self.anchor.fill(0.0);
         axpy(-size, &self.gradients, &mut self.anchor);
         project(&mut self.anchor, 1.0);

@@ -21,7 +21,7 @@ pub mod worst_case;
 use harness_numerics::kernels::inlined::axpy;
 
 pub use self::median::Median;
-pub use self::tilted::{Shape, Tilted};
+pub use self::tilted::Tilted;
 use crate::fast::iterates::blend;
 
 /// The nodes' local functions, with their known minimum.

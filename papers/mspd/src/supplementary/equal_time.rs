@@ -44,16 +44,6 @@ enum Method {
     Descent,
     /// Descent with the best of one or two Chebyshev gossips and 1, 4 or 16 local steps.
     ChebyshevDescent,
-    /// The journal's MSPD with 1, 4 or 16 inner steps and a search for η.
-    SearchedJournal,
-    /// Descent with Chebyshev gossip after the local steps instead of before them, and the same search.
-    StepFirstDescent,
-    /// Descent with plain gossip after the local steps, heavy-ball momentum, and the same search.
-    MomentumDescent,
-    /// The same with over-relaxed gossip, which the momentum makes stable.
-    RelaxedDescent,
-    /// The better of the previous two, followed by a finer search over all its settings.
-    RefinedDescent,
 }
 
 /// The factors on the theorem's η over which MSPD is tuned.
@@ -91,13 +81,6 @@ impl Method {
                 let once = budget.descent(&averaging(), &[1, 4, 16])?;
                 once.min(budget.descent(&averaging().twice(), &[1, 4, 16])?)
             }
-            Self::SearchedJournal => return budget.search_mspd(graph)?.record(problem, cell),
-            Self::StepFirstDescent => {
-                return budget.search_step_first(graph)?.record(problem, cell);
-            }
-            Self::MomentumDescent => return budget.search_momentum(graph)?.record(problem, cell),
-            Self::RelaxedDescent => return budget.search_relaxed(graph)?.record(problem, cell),
-            Self::RefinedDescent => return budget.search_refined(graph)?.record(problem, cell),
         };
 
         if error.is_infinite() {

@@ -1,13 +1,9 @@
-//! Random weighted-median problems, and the effect of the dual step size at equal computation.
+//! Random weighted-median problems.
 
 use harness_cell::ranges::BoundedInt;
-use harness_cell::{
-    AxisError, CellContext, CellError, CellResult, Experiment, Outcome, Setup, Shared,
-};
+use harness_cell::{AxisError, CellError, Setup, Shared};
 use serde::Deserialize;
 
-use crate::fast::fused::PrimalDual;
-use crate::fast::gossip::Gossip;
 use crate::problems::network::{Graph, Network};
 use crate::problems::{LocalFunctions, Median};
 
@@ -50,44 +46,5 @@ impl Shared for Medians {
 
     fn bytes((graph, median): &Self::Made) -> usize {
         8 * graph.nodes * (graph.nodes + median.dimension())
-    }
-}
-
-/// Measures the errors after N² subgradients per node.
-#[derive(Debug, Deserialize)]
-#[serde(deny_unknown_fields, rename_all = "kebab-case")]
-pub(crate) struct EqualWork {
-    method: Variant,
-    iterations: BoundedInt<1, 1_000>,
-}
-
-#[derive(Clone, Copy, Debug, Deserialize)]
-#[serde(rename_all = "kebab-case")]
-enum Variant {
-    /// T = M = N with Chebyshev gossip.
-    Mspd,
-    /// The same, with the printed dual step size, in which η replaces τ.
-    MisprintedStep,
-}
-
-impl Experiment for EqualWork {
-    fn run(&self, cell: &CellContext<'_>) -> CellResult {
-        let (graph, problem) = &*cell.shared::<Medians>()?;
-        let gossip = match self.method {
-            Variant::Mspd => Gossip::chebyshev(graph),
-            Variant::MisprintedStep => Gossip::chebyshev(graph).misjudged(),
-        };
-
-        let mut method = PrimalDual::new(problem, &gossip, *self.iterations);
-        for _ in 0..*self.iterations {
-            cell.check_stop()?;
-            method.step();
-        }
-
-        cell.scalars(&[
-            ("worst-error", method.iterates.errors(problem).worst),
-            ("disagreement", method.iterates.disagreement()),
-        ])?;
-        Ok(Outcome::Done)
     }
 }

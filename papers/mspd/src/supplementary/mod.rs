@@ -3,4 +3,3 @@
 pub(crate) mod equal_time;
 pub(crate) mod medians;
 pub(crate) mod schedules;
-pub(crate) mod superseded;

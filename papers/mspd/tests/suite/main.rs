@@ -24,7 +24,6 @@ fn no_axis_takes_nonsense() {
             ("pairs", counts),
             ("dimension", counts),
             ("coordinates", counts),
-            ("iterations", counts),
             ("inner", counts),
             ("local-steps", counts),
             ("time", counts),
@@ -35,7 +34,6 @@ fn no_axis_takes_nonsense() {
             ("trials", counts),
             ("delay", &[-1.0, -0.5, 1e300, f64::INFINITY]),
             ("epsilon", &[-1.0, 0.0, 1e-310, 1e-5, f64::INFINITY]),
-            ("step-factor", &[-1.0, 0.0, 1e-310, f64::INFINITY]),
             ("radius", &[-1.0, 0.0, 1e300, f64::INFINITY]),
         ],
     );
@@ -70,11 +68,9 @@ fn networks_that_cannot_be_are_refused() {
 #[test]
 fn the_largest_coordinate_is_taken_of_those_that_there_are() {
     let runner = PAPER.runner("smoothing").expect("bound");
-    for experiment in ["accuracy", "dimension"] {
-        let axes = point(&PAPER, experiment, &[("dimension", "16")]).with("coordinates", 17.0);
-        let error = (runner.validate)(&axes, None).expect_err("impossible");
-        assert_eq!(error.axis.as_deref(), Some("coordinates"));
-    }
+    let axes = point(&PAPER, "accuracy", &[("dimension", "16")]).with("coordinates", 17.0);
+    let error = (runner.validate)(&axes, None).expect_err("impossible");
+    assert_eq!(error.axis.as_deref(), Some("coordinates"));
     // Coordinates that the function does not feel change nothing for a subgradient method.
     let rounds = |dimension| {
         let axes = [

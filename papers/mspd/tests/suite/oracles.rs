@@ -7,7 +7,7 @@ use mspd::fast::smoothing::RandomisedSmoothing;
 use mspd::problems::hard_path::HardPath;
 use mspd::problems::hinge::{Hinge, Split, Table};
 use mspd::problems::network::{Family, Graph, Network};
-use mspd::problems::{LocalFunctions, Median, Shape, Tilted};
+use mspd::problems::{LocalFunctions, Median, Tilted};
 use rand::SeedableRng;
 use rand_chacha::ChaCha8Rng;
 
@@ -173,8 +173,7 @@ fn functions_subgradients_and_constants_fit() {
         1.0,
         1e-12,
     );
-    assert_consistent(&Tilted::cones(6, 5, 3.0, &mut rng), 0.4);
-    assert_consistent(&Tilted::new(5, Shape::Largest(40), 1.0, &mut rng), 0.1);
+    assert_consistent(&Tilted::new(5, 40, 1.0, &mut rng), 0.1);
     assert_consistent(
         &Median::random(&[true, false, false, true], 3, &mut rng),
         0.4,
@@ -208,13 +207,13 @@ fn mspd_on_two_nodes() {
 #[test]
 fn mspd_on_a_fixed_median() {
     let problem = fixed_median(16);
-    for (family, mean, worst, misprint) in [
-        (Family::Complete, 0.001_187_236_380, 0.008_373_337_754, 1.0),
-        (Family::Star, 0.002_440_091_116, 0.009_546_308_683, 1.03),
-        (Family::Path, 0.001_872_555_127, 0.008_326_199_140, 21.0),
-        (Family::Cycle, 0.001_942_023_697, 0.008_750_146_387, 17.0),
-        (Family::Grid, 0.001_842_682_939, 0.007_208_729_432, 40.0),
-        (Family::Barbell, 0.001_880_951_378, 0.009_454_068_782, 0.58),
+    for (family, mean, worst) in [
+        (Family::Complete, 0.001_187_236_380, 0.008_373_337_754),
+        (Family::Star, 0.002_440_091_116, 0.009_546_308_683),
+        (Family::Path, 0.001_872_555_127, 0.008_326_199_140),
+        (Family::Cycle, 0.001_942_023_697, 0.008_750_146_387),
+        (Family::Grid, 0.001_842_682_939, 0.007_208_729_432),
+        (Family::Barbell, 0.001_880_951_378, 0.009_454_068_782),
     ] {
         let gossip = Gossip::chebyshev(&graph(family, 16));
         let mut method = PrimalDual::new(&problem, &gossip, 20);
@@ -222,13 +221,6 @@ fn mspd_on_a_fixed_median() {
         let errors = method.iterates.errors(&problem);
         assert_close(errors.mean, mean, 1e-6);
         assert_close(errors.worst, worst, 1e-6);
-        let spread = |gossip: &Gossip| {
-            let mut method = PrimalDual::new(&problem, gossip, 30);
-            (0..30).for_each(|_| method.step());
-            method.iterates.disagreement()
-        };
-        let ratio = spread(&gossip.clone().misjudged()) / spread(&gossip);
-        assert_close(ratio, misprint, 0.05);
     }
 }
 
@@ -305,7 +297,7 @@ fn iterations_to_the_accuracy_of_the_hard_path() {
 #[test]
 fn the_floor_of_computation() {
     let gossip = Gossip::chebyshev(&graph(Family::Complete, 4));
-    let problem = |dimension| Tilted::new(4, Shape::Largest(dimension), 0.0, &mut seeded_rng());
+    let problem = |dimension| Tilted::new(4, dimension, 0.0, &mut seeded_rng());
     for count in [5, 20] {
         let problem = problem((count * count + 1) as usize);
         let mut method = PrimalDual::new(&problem, &gossip, count);
@@ -330,7 +322,7 @@ fn the_floor_of_computation() {
 #[test]
 fn smoothing_feels_the_average_alone() {
     let after = |strength: f64, radius: f64| {
-        let problem = Tilted::cones(8, 6, strength, &mut seeded_rng());
+        let problem = Tilted::new(8, 6, strength, &mut seeded_rng());
         let mut method = RandomisedSmoothing::new(&problem, 10, radius);
         let mut noise = ChaCha8Rng::seed_from_u64(2);
         (0..40).for_each(|_| method.step(&mut noise));

@@ -160,7 +160,7 @@ fn the_conference_version_agrees() {
 #[test]
 fn randomised_smoothing_agrees() {
     let mut rng = ChaCha8Rng::seed_from_u64(4);
-    let problem = Tilted::cones(3, 16, 1.0, &mut rng);
+    let problem = Tilted::new(3, 16, 1.0, &mut rng);
     // The smoothing radius is d^−¼ = ½.
     let (mut method, mut same_rng) = (RandomisedSmoothing::new(&problem, 5, 0.5), rng.clone());
     (0..40).for_each(|_| method.step(&mut same_rng));

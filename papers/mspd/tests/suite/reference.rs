@@ -6,7 +6,7 @@
 use mspd::fast::smoothing::RandomisedSmoothing;
 use mspd::method::{Graph, Mspd, Simulation};
 use mspd::problems::worst_case::WorstCase;
-use mspd::problems::{LocalFunctions, Shape, Tilted};
+use mspd::problems::{LocalFunctions, Tilted};
 use rand::SeedableRng;
 use rand_chacha::ChaCha8Rng;
 
@@ -79,7 +79,7 @@ fn algorithm_1_without_noise_matches_the_transcription() {
         (64, 29, 134, 0.061_262_115_749_468_5),
     ] {
         let mut rng = ChaCha8Rng::seed_from_u64(1);
-        let problem = Tilted::new(1, Shape::Largest(dimension), 0.0, &mut rng);
+        let problem = Tilted::new(1, dimension, 0.0, &mut rng);
         let mut method = RandomisedSmoothing::new(&problem, samples, 0.0);
         while method.error() > -0.5 * problem.optimum() && method.rounds < 1000 {
             method.step(&mut rng);

@@ -12,7 +12,7 @@ use mspd::problems::hard_path::HardPath;
 use mspd::problems::hinge::{Hinge, Split, Table};
 
 use super::naive::{PathGossip, Trajectory};
-use super::{assert_scalars, cells, maximum, run, run_with, stream, tables};
+use super::{assert_scalars, cells, run, run_with, stream, tables};
 use crate::method::path;
 
 const NODES: usize = 6;
@@ -81,7 +81,6 @@ impl Case {
 
         vec![
             ("worst-error", x.worst_error()),
-            ("error-of-average", maximum(&x.errors_of_averages())),
             ("step-size", first_size),
             ("local-steps", local),
             ("momentum", beta),

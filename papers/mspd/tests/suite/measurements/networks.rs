@@ -82,15 +82,3 @@ fn a_simulation_counts_every_round_and_subgradient() {
     Mspd::new(Mixing::Chebyshev, 7, 3).run(&mut oracle);
     near(&[oracle.time(2.5)], &[7.0 * (5.0 * 2.5 + 3.0)], 0.0);
 }
-
-#[test]
-fn the_disagreement_is_the_largest_deviation_from_the_mean_of_the_nodes() {
-    let mut iterates = Mspd::new(Mixing::Plain, 2, 2).run(&mut simulate(&path(3), &medians(3)));
-    iterates.last = [
-        [1.0, 9.0, 0.0, 2.0],
-        [2.0, 1.0, 0.0, 2.0],
-        [6.0, 8.0, 0.0, 2.0],
-    ]
-    .concat();
-    near(&[iterates.disagreement()], &[5.0], 1e-15);
-}

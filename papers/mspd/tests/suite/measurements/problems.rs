@@ -6,7 +6,7 @@ use harness_numerics::random::{uniform, unit};
 use harness_testkit::near;
 use mspd::problems::hard_path::HardPath;
 use mspd::problems::worst_case::WorstCase;
-use mspd::problems::{LocalFunctions, Median, Shape, Tilted};
+use mspd::problems::{LocalFunctions, Median, Tilted};
 
 use super::{maximum, stream};
 
@@ -158,14 +158,9 @@ fn tilts_have_the_given_strength_and_cancel() {
     let x = point(11);
     let tilt = 2.5 * dot(&direction, &x) / norm(&direction);
 
-    let offset: Vec<f64> = x.iter().map(|x| x - 0.2).collect();
-    for (shape, value) in [
-        (Shape::Largest(11), maximum(&x)),
-        (Shape::Cone(vec![0.2; 11]), norm(&offset)),
-    ] {
-        let f = Tilted::new(3, shape, 2.5, &mut stream("instance"));
-        assert_functions(&f, &[value + tilt, value - tilt, value], &[3.5; 3]);
-    }
+    let value = maximum(&x);
+    let f = Tilted::new(3, 11, 2.5, &mut stream("instance"));
+    assert_functions(&f, &[value + tilt, value - tilt, value], &[3.5; 3]);
 }
 
 #[test]

@@ -1,6 +1,5 @@
 //! The rounds of randomised smoothing, from its plain form on a single node that knows the average function.
 
-use harness_numerics::kernels::norm;
 use harness_numerics::normal::fill_inverted;
 use libm::pow;
 use mspd::method::drs::randomised_smoothing;
@@ -40,7 +39,7 @@ fn error_after(rounds: usize, f: Function<'_>, samples: usize, width: f64) -> f6
     .0
 }
 
-/// Checks the three smoothing radii under both stopping rules. Returns whether the rules ever differ.
+/// Checks both smoothing radii under both stopping rules. Returns whether the rules ever differ.
 fn assert_rounds(
     axes: &str,
     f: Function<'_>,
@@ -49,13 +48,8 @@ fn assert_rounds(
     max_rounds: usize,
 ) -> bool {
     let d = DIMENSION as f64;
-    let bound = |t: usize| 10.0 * pow(d, 0.25) / t as f64 + 5.0 / ((t * samples) as f64).sqrt();
     let mut rules_differ = false;
-    for (method, width) in [
-        ("drs", 1.0),
-        ("wider-smoothing", pow(d, 0.25)),
-        ("no-smoothing", 0.0),
-    ] {
+    for (method, width) in [("drs", 1.0), ("no-smoothing", 0.0)] {
         let errors: Vec<f64> = (0..=max_rounds)
             .map(|t| error_after(t, f, samples, width))
             .collect();
@@ -65,16 +59,12 @@ fn assert_rounds(
             let end = |t: usize| max_rounds.min(factor * t);
             let first = (1..=max_rounds).find(|&t| maximum(&errors[t..=end(t)]) <= epsilon);
             let rounds = first.map_or(f64::INFINITY, |t| t as f64);
-            let ratios: Vec<f64> = (1..=first.map_or(max_rounds, end))
-                .map(|t| errors[t] / bound(t))
-                .collect();
 
             let expected = [
                 ("rounds", rounds),
                 ("rounds-per-dimension", rounds / d),
                 ("samples", samples as f64),
                 ("inverse-accuracy", 1.0 / epsilon),
-                ("error-over-bound", maximum(&ratios)),
             ];
             assert_scalars(
                 &run(&format!(
@@ -105,37 +95,6 @@ fn rounds_on_the_largest_coordinate() {
         rules_differ |= assert_rounds(axes, &|x| largest(count, x), epsilon, samples, max_rounds);
     }
     assert!(rules_differ, "the cases must tell the stopping rules apart");
-}
-
-/// The step size multiplies only the sum of the subgradients, so scaling them has the same effect.
-#[test]
-fn a_factor_on_the_step_size_acts_like_one_on_the_subgradients() {
-    let scaled = |x: &[f64]| {
-        let (error, subgradient) = largest(DIMENSION, x);
-        (error, subgradient.iter().map(|g| 16.0 * g).collect())
-    };
-    let epsilon = 0.5 / (DIMENSION as f64).sqrt();
-    let first = (1..100).find(|&t| error_after(t, &scaled, 20, 1.0) <= epsilon);
-    let run = run(&format!(
-        "smoothing shape=largest dimension={DIMENSION} method=drs samples=20 first-hit=true step-factor=16"
-    ));
-    assert_scalars(&run, &[("rounds", first.expect("DRS converges") as f64)]);
-}
-
-#[test]
-fn rounds_on_a_cone() {
-    let mut direction = [0.0; DIMENSION];
-    fill_inverted(&mut stream("instance"), &mut direction);
-    let apex = direction.map(|entry| 0.8 * entry / norm(&direction));
-    let cone = |x: &[f64]| {
-        let offset: Vec<f64> = x.iter().zip(apex).map(|(x, c)| x - c).collect();
-        let distance = norm(&offset);
-        (
-            distance,
-            offset.iter().map(|entry| entry / distance).collect(),
-        )
-    };
-    assert_rounds("shape=cone samples=3", &cone, 0.1, 3, 200);
 }
 
 /// No fewer than D steps lower all D coordinates, and D steps of size 1/√D reach the minimiser.

@@ -14,7 +14,7 @@ use harness_cell::{Paper, Runner};
 
 use crate::experiments::exact::Exact;
 use crate::experiments::networks::{
-    BitsToTarget, DenseLoss, PlainTraining, Residuals, Training, TrainingToTarget,
+    BitsToTarget, DenseLoss, PlainTraining, Training, TrainingToTarget,
 };
 use crate::experiments::nonconvex::Stationary;
 use crate::experiments::{contest, convex, convnet, demo, spectrum, table, text};
@@ -70,7 +70,6 @@ pub static PAPER: Paper = Paper {
         Runner::of::<PlainTraining>("plain-digits").sharing::<DenseLoss>(),
         Runner::of::<BitsToTarget>("arrival").sharing::<DenseLoss>(),
         Runner::of::<Training>("training"),
-        Runner::of::<Residuals>("digits-withheld"),
         Runner::of::<contest::Contest>("contest"),
         Runner::of::<convnet::Training>("convnet"),
         Runner::with_setup::<convex::LowNoiseSetup, convex::Residuals>("regression-withheld"),

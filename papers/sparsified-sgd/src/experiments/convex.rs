@@ -127,7 +127,6 @@ impl Experiment for Residuals {
             watch: Watch::new(self.method, kept, start, streams("compressor", "watch")?),
             step_sizes: StepSizes::Constant(*self.step_size),
             every: 1,
-            stride: 1,
         };
         watched.run(&mut &*problem, cell)
     }

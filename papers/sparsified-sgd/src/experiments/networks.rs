@@ -8,7 +8,6 @@ use serde::Deserialize;
 
 use crate::experiments::Form;
 use crate::experiments::crossing::{Crossing, Megabits};
-use crate::experiments::watch::{Watch, Watched};
 use crate::fast::cluster::{Cluster, Streams};
 use crate::fast::compressors::{Method, Percent, TopK, kept};
 use crate::fast::fused_classifier::FusedClassifier;
@@ -388,33 +387,5 @@ impl Shared for DenseLoss {
 
     fn bytes(_loss: &f64) -> usize {
         size_of::<f64>()
-    }
-}
-
-/// Measures the error-feedback residuals while a network is trained.
-#[derive(Debug, Deserialize)]
-#[serde(transparent)]
-pub(crate) struct Residuals(Training);
-
-impl Experiment for Residuals {
-    fn datasets(&self) -> Vec<&'static str> {
-        self.0.datasets()
-    }
-
-    fn run(&self, cell: &CellContext<'_>) -> CellResult {
-        /// The number of steps between measurements.
-        const INTERVAL: u64 = 4;
-        let Self(training) = self;
-        let mut run = training.start(cell)?;
-        let rng = cell.substream("compressor", "watch")?;
-
-        let watched = Watched {
-            watch: Watch::new(training.method, run.kept, &run.cluster.parameters, rng),
-            cluster: run.cluster,
-            step_sizes: run.step_sizes,
-            every: INTERVAL,
-            stride: run.steps_per_epoch,
-        };
-        watched.run(&mut run.model, cell)
     }
 }

@@ -375,7 +375,6 @@ impl Experiment for TextResiduals {
             cluster,
             step_sizes: StepSizes::Constant(RESIDUAL_STEP_SIZE),
             every: *self.every,
-            stride: 1,
         };
         watched.run(&mut &*model, cell)
     }

@@ -1,5 +1,4 @@
-//! The experiments on a network with one hidden layer: `training`, `digits-methods`, `arrival` and
-//! `digits-withheld`.
+//! The experiments on a network with one hidden layer: `training`, `digits-methods` and `arrival`.
 //!
 //! Gradients come from `FusedClassifier`, which has its own tests, because other rounding errors
 //! could change the entries that top-k selects.
@@ -13,7 +12,6 @@ use sparsified_sgd::fast::fused_classifier::FusedClassifier;
 use sparsified_sgd::problems::gradients::Gradients;
 
 use super::naive_sgd::{Sgd, random_shards};
-use super::residuals::Trace;
 use super::vector::{add, gaussian, max, norm, scale, softmax};
 use super::{cells, first_rows, stream};
 
@@ -349,20 +347,4 @@ fn a_missed_target_costs_infinitely_many_bits() {
         metrics.assert("megabits-up", f64::INFINITY);
         metrics.assert("megabits-both", f64::INFINITY);
     }
-}
-
-#[test]
-fn residuals_are_measured_at_every_fourth_step() {
-    let [training, _] = split_digits();
-    let mut model = FusedClassifier::new(&training, HIDDEN);
-    let step_sizes: Vec<f64> = (0..160).map(|t| cosine_step_size(t, 160)).collect();
-    let trace = Trace::record(start(TOP_K), &step_sizes, 4, &mut |v, rows| {
-        gradient(&mut model, v, rows)
-    });
-
-    let axes = format!("{AXES} epochs=32 method=topk-ef");
-    trace.assert_matches(
-        &digit_cells().run("digits-withheld", &axes, &[8, 32]),
-        [8, 32],
-    );
 }

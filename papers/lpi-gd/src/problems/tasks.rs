@@ -9,7 +9,6 @@ use serde::Deserialize;
 
 use crate::bug;
 use crate::extremes::max_or_nan;
-use crate::problems::Smoothed;
 use crate::problems::axes::{Condition, Dimension, Samples};
 use crate::problems::field::Field;
 use crate::problems::points::Points;
@@ -122,14 +121,14 @@ impl Tasks {
             weights,
         })
     }
-}
 
-impl Smoothed for Tasks {
-    fn data(&self) -> (&Points, &[f64]) {
+    /// Returns the data points and their weights in the mean.
+    pub fn data(&self) -> (&Points, &[f64]) {
         (&self.points, &self.weights)
     }
 
-    fn first(&self) -> f64 {
+    /// Returns the initial suboptimality Δ₀ = F(0) − F*.
+    pub fn first(&self) -> f64 {
         match &self.model {
             Model::Quadratics(curvatures, mean) => {
                 let excess = |(lambda, w): (&f64, &f64)| (1.0 + 0.5 * w) * (1.0 + 0.5 * w) / lambda;
@@ -141,7 +140,9 @@ impl Smoothed for Tasks {
         }
     }
 
-    fn floor(&self, points: &Points, weights: &[f64]) -> f64 {
+    /// Returns the error floor F(θ̃) − F*, where θ̃ minimises the sum over the given points. It is
+    /// infinite if there is no minimiser.
+    pub fn floor(&self, points: &Points, weights: &[f64]) -> f64 {
         match &self.model {
             Model::Quadratics(curvatures, mean) => {
                 let other = self.field.sum(points, weights);

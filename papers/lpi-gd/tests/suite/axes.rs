@@ -40,10 +40,10 @@ fn axes_take_no_nonsense() {
 
 /// Returns the validation error for some axes, or `None` if they are valid.
 fn refusal(experiment: &str, axes: &[(&str, &str)]) -> Option<String> {
-    let runs = match experiment {
-        "rough-labels" => "labels",
-        "dimensions" => "nodes",
-        _ => "race",
+    let runs = if experiment == "plane-grids" {
+        "nodes"
+    } else {
+        "race"
     };
     let runner = PAPER.runner(runs).expect("the code has it");
     let refusal = (runner.validate)(&point(&PAPER, experiment, axes), None);
@@ -53,8 +53,8 @@ fn refusal(experiment: &str, axes: &[(&str, &str)]) -> Option<String> {
 #[test]
 fn axes_that_do_not_go_together_are_refused() {
     for (experiment, axes, says) in [
-        ("rough-labels", "degree=3 coarsest=4", "coarsest`: 4 nodes"),
-        ("dimensions", "dimension=3 finest=300", "finest`: 2"),
+        ("plane-grids", "degree=3 coarsest=4", "coarsest`: 4 nodes"),
+        ("plane-grids", "dimension=3 finest=300", "finest`: 2"),
         (
             "race",
             "loss=coordinate data=clusters",

@@ -5,7 +5,6 @@ use std::f64::consts::{LN_2, TAU};
 use harness_numerics::random::uniform_below;
 use lpi_gd::fast::interpolation::Grid;
 use lpi_gd::fast::optimisers::{Method, Rule};
-use lpi_gd::problems::Smoothed;
 use lpi_gd::problems::field::Field;
 use lpi_gd::problems::logistic::{Label, Logistic, Mean};
 use lpi_gd::problems::points::Points;

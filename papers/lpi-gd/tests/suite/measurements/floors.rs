@@ -1,11 +1,11 @@
-//! The error floors of the experiments `nodes` and `labels`, and the numbers that summarise them.
+//! The error floors of the experiment `nodes`, and the numbers that summarise them.
 
 use harness_numerics::random::uniform_below;
 use harness_testkit::Metrics;
 use libm::{log, pow};
 
 use super::objective::{Objective, Term, sigmoid};
-use super::problems::{Function, Problem, SAMPLES, draw_cosine, draw_points, draw_weierstrass};
+use super::problems::{Function, SAMPLES, draw_cosine, draw_points, draw_weierstrass};
 use super::replacements::{Weighted, equally_weighted, nodes};
 use super::{cells, stream};
 
@@ -128,15 +128,11 @@ fn the_needed_nodes_are_interpolated_on_logarithmic_scales() {
     let m = pow(8.0, 0.7) * pow(11.0, 0.3);
     let fraction = target / classifiers.gap(&|_| vec![0.0; 2]);
 
-    for (options, count) in [
-        (format!("target={target}"), m * m),
-        (format!("target={fraction} relative=true"), m * m),
-        (format!("target={target} along-one-axis=true"), m),
+    for options in [
+        format!("target={target}"),
+        format!("target={fraction} relative=true"),
     ] {
-        let metrics = classifiers.run(&options);
-        metrics.assert("needed", m);
-        metrics.assert("needed-nodes", count);
-        metrics.assert("needed-share", count / SAMPLES as f64);
+        classifiers.run(&options).assert("needed", m);
     }
 
     classifiers
@@ -193,19 +189,6 @@ fn the_floors_of_quadratics_have_a_closed_form() {
         "loss=quadratics parameters=2 relative=true target={}",
         floor / gap(&[])
     ));
-    metrics.assert_at(11, "floor", floor);
-    metrics.assert("needed", 11.0);
-}
-
-#[test]
-fn the_floors_of_a_single_loss_are_gaps_at_the_minimisers_of_its_surrogates() {
-    let problem = Problem::line("fitted", 30.0);
-    let floor = problem.floor(&nodes(&problem.data, 1, 11, 1));
-    let fraction = floor / problem.gap(&problem.mean.origin());
-    let metrics = problem.run(
-        "labels",
-        &format!("{GRIDS} relative=true target={fraction}"),
-    );
     metrics.assert_at(11, "floor", floor);
     metrics.assert("needed", 11.0);
 }

@@ -236,35 +236,32 @@ fn coresets_and_random_subsets_get_the_standard_grid() {
 fn both_methods_get_their_coarsest_sufficient_grid_and_mean_labels() {
     let problem = Problem::photograph();
     let data = &problem.data;
-    let exhaustive: Vec<usize> = (1..100).collect();
-    let tuned = (1..=14)
+    let sizes: Vec<usize> = (1..=14)
         .chain([16, 18, 20, 22, 25, 28, 32, 36, 41, 46, 52, 59, 67, 76, 86])
         .collect();
 
-    for (grid, sizes) in [("exhaustive", exhaustive), ("tuned", tuned)] {
-        for (method, coarsest) in [("lpi-agd", 5), ("coreset-agd", 1)] {
-            for mean_labels in [false, true] {
-                let replace = |m| match (method, mean_labels) {
-                    ("lpi-agd", false) => nodes(data, 2, m, 3),
-                    ("lpi-agd", true) => nodes_with_mean_labels(data, m, 3),
-                    (_, false) => coreset(data, 2, m),
-                    (_, true) => coreset(data, 1, m),
-                };
-                for target in [2e-2, 1e-3, 1e-4, 1e-5, 1e-6, 3e-7, 1e-7] {
-                    let finest = standard_size(target);
-                    let points = sizes
-                        .iter()
-                        .filter(|m| (coarsest..finest).contains(*m))
-                        .map(|m| replace(*m))
-                        .find(|points| problem.floor(points) <= target / 2.0)
-                        .unwrap_or_else(|| replace(finest));
-                    let metrics = problem.race(
-                        method,
-                        target,
-                        &format!("grid={grid} mean-labels={mean_labels}"),
-                    );
-                    assert_descent(&metrics, &problem, &points, Rule::Agd, target);
-                }
+    for (method, coarsest) in [("lpi-agd", 5), ("coreset-agd", 1)] {
+        for mean_labels in [false, true] {
+            let replace = |m| match (method, mean_labels) {
+                ("lpi-agd", false) => nodes(data, 2, m, 3),
+                ("lpi-agd", true) => nodes_with_mean_labels(data, m, 3),
+                (_, false) => coreset(data, 2, m),
+                (_, true) => coreset(data, 1, m),
+            };
+            for target in [2e-2, 1e-3, 1e-4, 1e-5, 1e-6, 3e-7, 1e-7] {
+                let finest = standard_size(target);
+                let points = sizes
+                    .iter()
+                    .filter(|m| (coarsest..finest).contains(*m))
+                    .map(|m| replace(*m))
+                    .find(|points| problem.floor(points) <= target / 2.0)
+                    .unwrap_or_else(|| replace(finest));
+                let metrics = problem.race(
+                    method,
+                    target,
+                    &format!("grid=tuned mean-labels={mean_labels}"),
+                );
+                assert_descent(&metrics, &problem, &points, Rule::Agd, target);
             }
         }
     }

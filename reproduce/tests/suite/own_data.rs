@@ -237,9 +237,23 @@ fn a_variant_is_exported_by_its_name() {
 fn the_summary_shows_no_measurement_of_another_dataset() {
     let world = World::new();
     fs::write(world.path().join("mine.csv"), table(3.0)).expect("written");
-    // F3 has one part on iris and two on digits, and at this size it fails on digits.
+    // The claim has one part on iris and one on digits, and both fail.
+    let claim = r#"
+paper.slug = "sgd-max-margin"
+
+[[claim]]
+id = "M1"
+says = "Divided steps come close to the maximum margin."
+experiment = "divided-steps"
+estimand = "deterministic"
+where = { divided = true }
+all = [{ each = "data", metric = "margin-share", at-least = 2 }]
+"#;
+    fs::write(world.path().join("mine.toml"), claim).expect("written");
     let run = [
         "sgd-max-margin/divided-steps",
+        "--with",
+        "mine.toml",
         "--size",
         "smoke",
         "--data",

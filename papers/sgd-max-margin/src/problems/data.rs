@@ -43,27 +43,9 @@ pub enum Kind {
     Conflicting,
     /// Gaussian rows labelled by a random linear teacher.
     Gaussian,
-    /// Eight points in the plane with ŵ = (½, ½) and α = (0.1, 0.4).
-    Asymmetric,
 }
 
-impl Kind {
-    /// Checks that the data are two-dimensional.
-    ///
-    /// # Errors
-    /// An error on the axis `data`.
-    pub(crate) fn check_planar(self) -> Result<(), AxisError> {
-        match self {
-            Self::Planted | Self::PlantedPart | Self::Conflicting | Self::Gaussian => {
-                let message = "this experiment needs points of the plane";
-                Err(AxisError::invalid("data", message))
-            }
-            Self::Asymmetric => Ok(()),
-        }
-    }
-}
-
-/// A modification that is made after the separator is computed. All but `Opposed` replace the row
+/// A modification that is made after the separator is computed. It replaces the row
 /// with the largest margin.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "kebab-case")]
@@ -77,8 +59,6 @@ pub enum Change {
     /// Uses a row on the margin, outside the span of the support vectors and with multiplier 0. The
     /// paper's "almost all datasets" excludes this case.
     Touching,
-    /// Appends the negatives of the support vectors, so that the loss has a minimum.
-    Opposed,
 }
 
 /// A dataset with the quantities that the theory needs.
@@ -114,8 +94,7 @@ impl Shared for Sets {
     type Made = Vec<Instance>;
 
     fn validate(&self) -> Result<(), AxisError> {
-        let sized = self.data.check_planar().is_err();
-        let planted = sized && self.data != Kind::Gaussian;
+        let planted = self.data != Kind::Gaussian;
         let invalid = |axis: &str, reason: &str| Err(AxisError::invalid(axis, reason));
         let touches = self.change == Change::Touching;
 
@@ -124,14 +103,7 @@ impl Shared for Sets {
                 "change",
                 "a row off the support's span needs the data `planted-part`",
             ),
-            _ if sized && self.change == Change::Opposed => invalid(
-                "change",
-                "opposed rows need points of the plane, so that all sets stay equally long",
-            ),
-            (None, _) if sized => invalid("dimension", "this value of `data` requires it"),
-            (Some(_), _) if !sized => {
-                invalid("dimension", "this value of `data` has two dimensions")
-            }
+            (None, _) => invalid("dimension", "this value of `data` requires it"),
             (_, None) if planted => invalid("rows", "this value of `data` requires it"),
             (_, Some(_)) if !planted => invalid("rows", "this value of `data` has a fixed number"),
             (Some(dimension), Some(rows)) if *rows <= *dimension => {
@@ -195,7 +167,6 @@ impl Sets {
                 planted([d, d, rows], CONFLICTING_CURVATURES, rng)
             }
             Kind::Gaussian => gaussian(gaussian_shape.dimension, gaussian_shape.rows, rng),
-            Kind::Asymmetric => asymmetric(rng),
         }
     }
 }
@@ -244,13 +215,6 @@ impl Change {
     fn apply(self, rows: &mut Rows, replaced: usize, separator: &Separator, rng: &mut impl Rng) {
         let replacement = match self {
             Self::None => return,
-            Self::Opposed => {
-                for &(row, _) in &separator.support {
-                    let opposite = negative(rows.row(row));
-                    rows.values.extend(opposite);
-                }
-                return;
-            }
             Self::Contradicted => {
                 let (heaviest, _) = separator
                     .support
@@ -399,19 +363,4 @@ fn gaussian(dimension: usize, count: usize, rng: &mut impl Rng) -> Rows {
         values.extend(row.iter().map(|x| sign * x));
     }
     Rows { dimension, values }
-}
-
-/// Draws a point at a distance in the range u along the diagonal, with a random offset across it.
-fn diagonal(u: [f64; 2], rng: &mut impl Rng) -> [f64; 2] {
-    let along = uniform(rng, u[0], u[1]);
-    let across = uniform(rng, -0.5, 0.5);
-    [along - across, along + across]
-}
-
-/// Draws two support vectors at unequal distances from the separator's direction, and six points
-/// beyond the margin.
-pub fn asymmetric(rng: &mut impl Rng) -> Rows {
-    let mut rows = vec![[-1.0, 3.0], [1.5, 0.5]];
-    rows.extend((0..6).map(|_| diagonal([2.0, 2.5], rng)));
-    planar(&rows)
 }

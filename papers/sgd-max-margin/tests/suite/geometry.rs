@@ -2,7 +2,7 @@ use harness_numerics::kernels::{dot, norm};
 use harness_numerics::spectrum::symmetric_eigenvalues;
 use kit_tables::View;
 use kit_tables::views::IRIS_SETOSA;
-use sgd_max_margin::problems::data::{Change, Instance, asymmetric, planted};
+use sgd_max_margin::problems::data::{Change, Instance, planted};
 use sgd_max_margin::problems::losses::Loss;
 use sgd_max_margin::problems::sampler::Order;
 use sgd_max_margin::problems::separator::{NoSeparator, Rows, nonnegative_least_squares, separate};
@@ -77,26 +77,24 @@ fn planted_conditions_are_found_again() {
 
 #[test]
 fn data_that_cannot_be_separated_have_no_margin() {
-    for change in [Change::Contradicted, Change::Opposed] {
-        let set = Instance::new(asymmetric(&mut seeded_rng(1)), change, &mut seeded_rng(0))
-            .expect("before the change");
-        let Err(NoSeparator::Combination(z)) = separate(&set.rows) else {
-            panic!("nothing separates them");
-        };
-        assert!(z.iter().all(|z| *z >= 0.0) && close(z.iter().sum(), 1.0, 1e-9));
-        let column = |axis: usize| {
-            set.rows
-                .each()
-                .zip(&z)
-                .map(|(row, z)| z * row[axis])
-                .sum::<f64>()
-        };
-        assert!(column(0).abs() < 1e-8 && column(1).abs() < 1e-8);
-        // Whatever the weights, some margin is not positive.
-        for turn in 0..360 {
-            let (sine, cosine) = libm::sincos(f64::from(turn).to_radians());
-            assert!(set.place(&[cosine, sine]).smallest <= 0.0);
-        }
+    let set = Instance::new(fixed().rows, Change::Contradicted, &mut seeded_rng(0))
+        .expect("before the change");
+    let Err(NoSeparator::Combination(z)) = separate(&set.rows) else {
+        panic!("nothing separates them");
+    };
+    assert!(z.iter().all(|z| *z >= 0.0) && close(z.iter().sum(), 1.0, 1e-9));
+    let column = |axis: usize| {
+        set.rows
+            .each()
+            .zip(&z)
+            .map(|(row, z)| z * row[axis])
+            .sum::<f64>()
+    };
+    assert!(column(0).abs() < 1e-8 && column(1).abs() < 1e-8);
+    // Whatever the weights, some margin is not positive.
+    for turn in 0..360 {
+        let (sine, cosine) = libm::sincos(f64::from(turn).to_radians());
+        assert!(set.place(&[cosine, sine]).smallest <= 0.0);
     }
 }
 

@@ -47,7 +47,7 @@ fn vectors_close(a: &[f64], b: &[f64], relative: f64) -> bool {
     a.len() == b.len() && sgd_max_margin::problems::theory::distance(a, b) <= relative * length
 }
 
-/// A fixed case of the asymmetric data: σ = 8.0809256697, w̃ and paths are known.
+/// Eight points in the plane: σ = 8.0809256697, w̃ and paths are known.
 fn fixed() -> Instance {
     let values = vec![
         -1.0, 3.0, 1.5, 0.5, 2.5, 1.5, 1.8, 2.4, 2.3, 2.1, 2.2, 2.4, 2.7, 2.1, 2.0, 3.0,
@@ -107,21 +107,11 @@ fn axes_take_no_nonsense() {
 fn axes_that_do_not_go_together_are_refused() {
     for (experiment, axes, says) in [
         ("rates", "dimension=8", "rows`: must exceed `dimension`"),
-        (
-            "rates",
-            "data=asymmetric",
-            "dimension`: this value of `data` has",
-        ),
         ("rates", "data=gaussian", "rows`: this value of `data` has"),
         (
             "gaussian",
             "data=planted",
             "rows`: this value of `data` requires",
-        ),
-        (
-            "noise-floor",
-            "data=planted dimension=4 rows=8",
-            "data`: this experiment",
         ),
         ("figure-3", "batch=3", "batch`: must divide"),
         ("batch-size", "batch=5", "batch`: 5 does not divide"),

@@ -6,7 +6,7 @@ use sgd_max_margin::PAPER;
 use sgd_max_margin::fast::descent::Descent;
 use sgd_max_margin::fast::epoch::{divided_step, epoch};
 use sgd_max_margin::method::{Dataset, Loss, Sgd, plain};
-use sgd_max_margin::problems::data::{Change, Instance, SETS, asymmetric, planted};
+use sgd_max_margin::problems::data::{Change, Instance, SETS, planted};
 use sgd_max_margin::problems::sampler::{Order, Sampler};
 use sgd_max_margin::problems::separator::Rows;
 use sgd_max_margin::problems::theory::StepUnit;
@@ -93,7 +93,9 @@ fn every_kernel_of_an_epoch_agrees() {
 #[test]
 fn gradient_descent_in_the_plane_agrees() {
     let rng = &mut seeded_rng(4);
-    let draw = |_| Instance::new(asymmetric(rng), Change::None, rng).expect("separable");
+    let draw = |_| {
+        Instance::new(planted([2, 2, 8], [0.5, 2.0], rng), Change::None, rng).expect("separable")
+    };
     let sets: Vec<Instance> = (0..SETS).map(draw).collect();
     let order: Vec<u32> = (0..8).collect();
     for loss in LOSSES {

@@ -142,19 +142,6 @@ fn gaussian_data_have_random_shapes_and_standard_normal_entries() {
     assert_mean(&is_small, 0.5);
 }
 
-#[test]
-fn planar_data_have_fixed_support_vectors_and_random_other_rows() {
-    let mut others = Vec::new();
-    for set in sample("data=asymmetric") {
-        assert_eq!(set.rows.count(), 8);
-        let rest = set.rows.values.strip_prefix(&[-1.0, 3.0, 1.5, 0.5]);
-        others.extend_from_slice(rest.expect("the support vectors"));
-    }
-    let along = |direction| others.chunks(2).map(|x| dot(x, direction)).collect();
-    assert_fills(along(&[0.5, 0.5]), 2.0, 2.5);
-    assert_fills(along(&[-0.5, 0.5]), -0.5, 0.5);
-}
-
 fn furthest_row(set: &Instance) -> usize {
     let margin = |row: &usize| dot(set.rows.row(*row), &set.separator.weights);
     (0..set.rows.count())
@@ -163,19 +150,19 @@ fn furthest_row(set: &Instance) -> usize {
 }
 
 #[test]
-fn inseparable_data_contain_negated_support_vectors() {
-    for (index, original) in datasets("data=asymmetric", 0).iter().enumerate() {
-        // The support vector (1.5, 0.5) has the larger multiplier.
-        let mut contradicted = original.rows.values.clone();
-        contradicted[2 * furthest_row(original)..][..2].copy_from_slice(&[-1.5, -0.5]);
-        let opposed = [&original.rows.values[..], &[1.0, -3.0, -1.5, -0.5]].concat();
+fn contradicted_data_contain_the_heaviest_support_vector_negated() {
+    let axes = "data=planted dimension=2 rows=8";
+    let changed = datasets(&format!("{axes} change=contradicted"), 0);
+    for (original, set) in datasets(axes, 0).iter().zip(changed.iter()) {
+        let support = original.separator.support.iter();
+        let (heaviest, _) = support.max_by(|a, b| a.1.total_cmp(&b.1)).expect("a row");
+        let x = original.rows.row(*heaviest);
+        let mut expected = original.rows.values.clone();
+        expected[2 * furthest_row(original)..][..2].copy_from_slice(&[-x[0], -x[1]]);
 
-        for (change, expected) in [("contradicted", contradicted), ("opposed", opposed)] {
-            let set = &datasets(&format!("data=asymmetric change={change}"), 0)[index];
-            assert_eq!(set.rows.values, expected);
-            let all_rows: Vec<_> = (0..set.rows.count()).map(|row| (row, 1.0)).collect();
-            near(&[set.sigma], &[spectrum(set, &all_rows)[1].sqrt()], 1e-8);
-        }
+        assert_eq!(set.rows.values, expected);
+        let all_rows: Vec<_> = (0..set.rows.count()).map(|row| (row, 1.0)).collect();
+        near(&[set.sigma], &[spectrum(set, &all_rows)[1].sqrt()], 1e-7);
     }
 }
 

@@ -13,8 +13,8 @@ use harness_cell::{Paper, Runner};
 
 use crate::experiments::study::Study;
 use crate::experiments::{
-    demo, exponents, mnist, ode_limits, odes, plain_depths, power_laws, random_weights,
-    scalar_limit, system_limit, weights,
+    demo, exponents, mnist, ode_limits, odes, power_laws, random_weights, scalar_limit,
+    system_limit, weights,
 };
 use crate::problems::embedding::EmbeddedMnist;
 use crate::supplementary::hidden_path;
@@ -50,7 +50,6 @@ pub static PAPER: Paper = Paper {
         Runner::with_setup::<Study, exponents::Exponents>("study"),
         Runner::with_setup::<Study, power_laws::PowerLaws>("power-laws"),
         Runner::with_setup::<Study, odes::Odes>("odes"),
-        Runner::of::<plain_depths::PlainDepths>("plain-depths"),
         Runner::of::<weights::Weights>("weights"),
         Runner::with_setup::<EmbeddedMnist, mnist::Mnist>("mnist-network"),
         Runner::with_setup::<scalar_limit::LimitErrors, scalar_limit::Scalar>("scalar"),

@@ -13,7 +13,7 @@ const PROCESSORS: [&str; 2] = ["Nehalem", "Haswell"];
 const SIZE: [&str; 4] = ["--size", "smoke", "--replicates", "1"];
 
 /// One cell for each use of a plain form: its experiment, and the axis values that select that form.
-const PLAIN_CELLS: [&str; 13] = [
+const PLAIN_CELLS: [&str; 12] = [
     "mspd/worst-case",
     "mspd/journal-schedule",
     "mspd/journal method=journal",
@@ -26,7 +26,6 @@ const PLAIN_CELLS: [&str; 13] = [
     "sgd-max-margin/any-start loss=logistic sampler=with-replacement",
     "sgd-max-margin/rates data=planted-part sampler=with-replacement",
     "sgd-max-margin/rates data=planted-part sampler=full-batch",
-    "resnet-scaling/plain-depths epochs=1",
 ];
 
 /// The settings of controls that take no steps with a plain form.

@@ -6,7 +6,6 @@ pub(crate) mod exponents;
 pub(crate) mod mnist;
 pub(crate) mod ode_limits;
 pub(crate) mod odes;
-pub(crate) mod plain_depths;
 pub(crate) mod power_laws;
 pub(crate) mod random_weights;
 pub(crate) mod scalar_limit;

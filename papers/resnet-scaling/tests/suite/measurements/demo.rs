@@ -1,4 +1,4 @@
-//! The demo and `plain-depths`, against direct calls of the plain form.
+//! The demo, against direct calls of the plain form.
 
 use faer::Mat;
 use harness_numerics::random::{standard_normal, uniform};
@@ -12,27 +12,6 @@ fn batches(cell: &TestCell, width: usize) -> Vec<Batch> {
     (0..32)
         .map(|_| synthetic_batch(&Mat::from_fn(32, width, |_, _| uniform(rng, -1.0, 1.0))))
         .collect()
-}
-
-#[test]
-fn two_depths_give_the_exponents_of_their_ratios() {
-    let cell = TestCell::run("plain-depths", "max-depth=8 epochs=2");
-    let [shallow, deep] = [4, 8].map(|depth| {
-        let rng = &mut cell.substream("init", &format!("depth={depth}"));
-        let mut network = ResNet::new(depth, 10, || standard_normal(rng));
-        network.train(&batches(&cell, 10), 2);
-
-        let max_norm = network.a.iter().map(Mat::norm_l2).fold(0.0, f64::max);
-        let sum = network
-            .a
-            .iter()
-            .fold(Mat::<f64>::zeros(10, 10), |sum, a| sum + a);
-        [network.delta.abs(), max_norm, sum.norm_l2() / depth as f64]
-    });
-
-    for (index, metric) in ["alpha", "beta", "beta-of-sum"].into_iter().enumerate() {
-        cell.assert(metric, libm::log2(shallow[index] / deep[index]));
-    }
 }
 
 #[test]

@@ -68,6 +68,42 @@ fn a_new_claim_runs_alone_as_planned_and_gives_the_numbers_of_whole_runs() {
 }
 
 #[test]
+fn deleting_a_comparison_with_a_tuned_method_runs_nothing_at_full_size() {
+    let without_claim = MANIFEST.to_owned()
+        + r#"
+[[experiment]]
+name = "tuned"
+runs = "draw"
+cases = [{ method = "new", shift = [4, 5] }, { method = "old", shift = 6 }]
+scalars = { y = "a normal number" }
+tune = "shift"
+tune-on = "y"
+"#;
+    let claim = r#"
+[[claim]]
+id = "F1"
+kind = "finding"
+says = "The two methods are close."
+experiment = "tuned"
+estimand = "surely"
+basis = "derived"
+all = [{ difference = "y", numerator = { method = "new" }, denominator = { method = "old" }, at-most = 70 }]
+"#;
+    let table = "reports/paper/my-paper/tables/tuned.candidates.csv";
+    let repository = Repository::new(&(without_claim.clone() + claim));
+    assert!(repository.read(table).contains("old"));
+
+    let project = repository.open(&without_claim);
+    let plan = project.plan_update(&UpdateRequest::new("my-paper"));
+    for run in plan.expect("a plan").runs {
+        assert!(run.cells == 0 || !run.target.contains("full"));
+    }
+    repository.update(&without_claim);
+    let whole = Repository::new(&without_claim);
+    assert_eq!(repository.read(table), whole.read(table));
+}
+
+#[test]
 fn a_changed_criterion_is_confirmed_again_and_its_earlier_failure_stays() {
     let repository = Repository::new(&edit(MANIFEST, "at-most = 60", "at-most = -60"));
     assert_eq!(repository.conclusion()["answer"], "No");

@@ -285,7 +285,7 @@ impl ReusePlan {
         }
     }
 
-    /// Keeps the table of an experiment's candidates if its choices are kept, and its claims read the same quantities.
+    /// Keeps the table of an experiment's candidates if its choices are kept, and its claims read no new quantity.
     fn keep_tables_of_candidates(&mut self, manifest: &Manifest, committed: &CommittedReport) {
         for spec in &manifest.experiments {
             let Some(tuner) = Tuner::new(manifest, spec, self.size) else {
@@ -294,16 +294,28 @@ impl ReusePlan {
             let rows = tuner.candidate_quantities(&manifest.claims);
             let earlier = committed.manifest.experiment(&spec.name);
             let earlier = earlier.and_then(|spec| Tuner::new(&committed.manifest, spec, self.size));
-            let is_unchanged = self.kept.tables.contains_key(&tuner.table_name())
-                && earlier
-                    .is_some_and(|it| it.candidate_quantities(&committed.manifest.claims) == rows);
+            let earlier = earlier.map(|it| it.candidate_quantities(&committed.manifest.claims));
+            // The rows of a target's curve depend on which other rows there are.
+            let has_target = manifest.target(&spec.name, &tuner.spec.metric).is_some();
+            let earlier = earlier.filter(|earlier| {
+                self.kept.tables.contains_key(&tuner.table_name())
+                    && rows.iter().all(|(key, it)| earlier.get(key) == Some(it))
+                    && (!has_target || rows.len() == earlier.len())
+            });
 
             let name = tuner.candidates_table_name();
-            match committed.report.tables.get(&name) {
-                Some(table) if is_unchanged => {
-                    self.kept.tables.insert(name, table.clone());
+            match (committed.report.tables.get(&name), earlier) {
+                (Some(table), Some(earlier)) => {
+                    let points: BTreeSet<&Axes> = rows.keys().map(|(point, _)| point).collect();
+                    let mut table = table.clone();
+                    table.rows.retain(|row| {
+                        let key = (row.axes.clone(), row.metric.clone());
+                        let is_dropped = earlier.contains_key(&key) && !rows.contains_key(&key);
+                        points.contains(&row.axes) && !is_dropped
+                    });
+                    self.kept.tables.insert(name, table);
                 }
-                None if is_unchanged => self.omitted.push(name),
+                (None, Some(_)) => self.omitted.push(name),
                 _ => {
                     let points: BTreeSet<Axes> = rows.into_keys().map(|(point, _)| point).collect();
                     self.needed

@@ -135,5 +135,5 @@ def test_each_kind_of_solver_is_added_as_one_function_and_ranked_on_a_table():
     steps = {row["axis.method"]: row["median"] for row in rows if row["metric"] == "steps-needed"}
     assert steps["rescaling"] == steps["ista"] > 1
     page = Path(run["reports"], "lasso")
-    assert "target 1e-6" in next(page.glob("figures/*suboptimality.svg")).read_text()
+    assert "target 10⁻⁶" in next(page.glob("figures/*suboptimality.svg")).read_text()
     assert "Does it hold" not in (page / "README.md").read_text()

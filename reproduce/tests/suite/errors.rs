@@ -81,7 +81,12 @@ fn an_oversized_grid_is_refused_before_it_is_built() {
     let errors = refused(&["--replicates", "4294967295"]);
     assert!(errors.contains("are too many; at most 5000000"), "{errors}");
     // Experiments that were not selected do not count.
-    let many = ["run", "mspd/journal-schedule", "--replicates=30000", "--plan"];
+    let many = [
+        "run",
+        "mspd/journal-schedule",
+        "--replicates=30000",
+        "--plan",
+    ];
     let planned = world.succeed(&many);
     assert!(planned.contains("cells: 0 cached"), "{planned}");
     let many: Vec<String> = (1..=1000).map(|value| value.to_string()).collect();

@@ -278,7 +278,16 @@ fn describe_largest_doubt(runs: &[&mut Run], served: &BTreeSet<Axes>) -> Option<
     let (axes, amount) = amounts.max_by(|a, b| a.1.relative().total_cmp(&b.1.relative()))?;
     let others: Vec<&Axes> = settings.keys().copied().collect();
     let fact = amount.describe(axes, &others);
-    Some(format!("Some times are uncertain: {fact}."))
+    let is_shared = amount.doubt == Doubt::FirstCall
+        && served
+            .iter()
+            .any(|it| it.get("method") == axes.get("method"));
+    let shared = if is_shared {
+        " The method's other settings may have gained from that work too."
+    } else {
+        ""
+    };
+    Some(format!("Some times are uncertain: {fact}.{shared}"))
 }
 
 /// Gives a run its running time, and the costs of the targets that count it.

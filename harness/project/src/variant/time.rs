@@ -3,10 +3,11 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use anyhow::Result;
+use harness_core::Size;
 use harness_core::manifest::{
     ExperimentSpec, Figure, FigureX, Manifest, ReferenceLine, SECONDS, Seconds, TableSpec, Target,
 };
-use harness_core::{Size, Value};
+use harness_report::number::significant;
 
 use super::sweep::times;
 use crate::error::usage_error;
@@ -128,7 +129,7 @@ fn add_levels(spec: &mut ExperimentSpec) {
         let lines = levels.map(|level| ReferenceLine {
             coefficient: level,
             exponent: 0.0,
-            label: format!("target {}", Value::Float(level)),
+            label: format!("target {}", significant(level, 6)),
         });
         figure.lines = lines.collect();
     }

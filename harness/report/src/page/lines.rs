@@ -52,7 +52,13 @@ pub(crate) fn explain_lines(
         describe_pooling(results, experiment, figure, medium)
     );
     let replicates = replicates(experiment, results.size, results.report.cells.iter());
-    let band = Band::for_replicates(replicates);
+    // The rounds of a timed run stand in for a single replicate.
+    let is_over_rounds = replicates == 1 && experiment.draws_time(figure);
+    let band = Band::for_replicates(if is_over_rounds {
+        runs as u32
+    } else {
+        replicates
+    });
     let bands = match band {
         _ if measured().all(|row| row.y.band().is_none()) => "",
         Band::Range => range,

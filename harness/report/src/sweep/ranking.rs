@@ -93,6 +93,11 @@ impl SweepTable {
         self.ranking.as_ref().filter(|_| self.is_ranked)
     }
 
+    /// Returns the number of first columns that name the problem in a ranked table.
+    pub(crate) const fn problem_axis_count(&self) -> usize {
+        self.axes[0].len()
+    }
+
     /// Formats a row's rank, as in `2` or `2 (tie)`.
     pub(super) fn rank(&self, row: &Row) -> String {
         let place = |row: &Row| {
@@ -126,7 +131,7 @@ impl SweepTable {
         };
         text += " A ratio's brackets also allow for an arrival between two checkpoints.";
         if self.rows.iter().any(|row| self.rank(row).ends_with(')')) {
-            text += " Solvers tie if that, noise or unattributed time could reverse their order.";
+            text += " Solvers tie if noise, the checkpoints or unattributed time could reverse their order.";
         }
         text
     }

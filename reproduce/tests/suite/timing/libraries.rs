@@ -259,7 +259,7 @@ fn the_cost_of_tiny_marks_decides_nothing_and_is_not_taken_for_threads() {
     );
     let body = "def empty():\n        for _ in range(20):\n            with cell.timed():\n                pass\n    loop(cell, 8, empty)";
     folder.write("experiment.py", &code.replace("BODY", body));
-    let run = json(&folder.succeed(&["run", "--time=1", "--json"]));
+    let run = json(&folder.succeed(&["run", "--time=1", "--name", "short", "--json"]));
     assert_withheld(
         &run,
         ["its marks are so short"; 2],
@@ -270,6 +270,10 @@ fn the_cost_of_tiny_marks_decides_nothing_and_is_not_taken_for_threads() {
     let page = fs::read_to_string(page).expect("a page");
     assert!(page.contains("the CPU time of one thread"), "{page}");
     assert!(page.contains("Some times are uncertain"), "{page}");
+
+    folder.succeed(&["export", "short", "paper", "--format", "latex"]);
+    let claims = fs::read_to_string(folder.path().join("paper/tables/claims.tex"));
+    assert!(claims.expect("a table").contains("its marks are so short"));
 }
 
 #[test]

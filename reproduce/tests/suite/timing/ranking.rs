@@ -128,6 +128,11 @@ fn each_problem_has_a_ranking_with_ties_that_leads_the_page_and_the_export() {
     );
     assert!(!read("main.tex").contains("running_time"));
     assert_in_order(
+        &read("tables/solve_ranking.tex"),
+        &["dense & 1 & tuned", "\\midrule sparse & 1 (tie)"],
+    );
+    assert!(read("figures/solve-loss.tex").contains("15 runs"));
+    assert_in_order(
         &read("tables/solve-running-time.tex"),
         &["My times.", "& needed \\\\"],
     );

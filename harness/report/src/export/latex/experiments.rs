@@ -1,8 +1,9 @@
 //! The figures and tables of experiments, with captions that need no knowledge of this program.
 
 use std::collections::BTreeSet;
+use std::slice::from_ref;
 
-use harness_core::manifest::{ExperimentSpec, Figure, TableSpec};
+use harness_core::manifest::{ExperimentSpec, Figure, TableSpec, Target};
 use harness_core::{Axes, grid};
 use harness_formats::summaries::{FigureRow, TableRows};
 
@@ -11,6 +12,7 @@ use super::{Column, Document, LinePlot, Table};
 use crate::figure::{Plot, Styles};
 use crate::kind::ReportKind;
 use crate::names::{Medium, Names};
+use crate::number::significant;
 use crate::page::text::{capitalised, list};
 use crate::page::{explain_lines, fill_in_caption, plots, published_marks};
 use crate::results::{Results, file_stem};
@@ -185,18 +187,24 @@ impl Experiment<'_> {
     fn ranking(&self) -> Option<Table> {
         let ranked = self.sweep.as_ref()?.ranked()?;
         let medium = Medium::Paper(self.names);
-        let condition = ranked.ranked_by()?.target.condition();
+        let condition = |target: &Target| target.condition(&significant(target.level(), 6));
+        let goal = condition(&ranked.ranked_by()?.target);
         // The first two columns are the time and its ratio.
         let columns = match &ranked.metrics[2..] {
             [] => String::new(),
             others => {
-                let described = describe_metrics(&self.spec.descriptions, others);
-                let described = described.replace(" (∞ if not reached)", "");
+                let described = list(others.iter().map(|metric| {
+                    let mut targets = self.spec.targets.iter();
+                    match targets.find(|target| target.name == *metric) {
+                        Some(other) => format!("the {} until {}", other.unit, condition(other)),
+                        None => describe_metrics(&self.spec.descriptions, from_ref(metric)),
+                    }
+                }));
                 with_formulas(&format!("The table also gives {described}."))
             }
         };
         let caption = sentences([
-            title(&format!("Solvers ranked by their time until {condition}")),
+            title(&format!("Solvers ranked by their time until {goal}")),
             columns,
             ranked.explain(medium),
             self.fixed_settings(&Axes::new()),
@@ -204,7 +212,9 @@ impl Experiment<'_> {
         ]);
         let mut rows = ranked.cells(&ranked.metrics, medium);
         let header = rows.remove(0);
-        Some(table(&caption, header, ranked.axis_count(), rows))
+        let mut table = table(&caption, header, ranked.axis_count(), rows);
+        table.group_columns = ranked.problem_axis_count();
+        Some(table)
     }
 
     /// Returns the declared tables by file name, and the sweep's own if none of them is the same.

@@ -100,8 +100,10 @@ fn claims(results: &Results<'_>, layout: ClaimsLayout) -> Table {
     let mut table = Table::new(&caption, header);
     for (claim, finding) in results.judged() {
         let estimate = |part| text::measured_or_bound(results.manifest, claim, part, str::to_owned);
+        // The interval of a time does not show why its verdict was withheld.
+        let is_timed = claim.tests.iter().any(|it| results.manifest.tests_time(it));
         let measured = match finding.deciding(claim) {
-            Some(part) if finding.reason().is_empty() || !layout.has_reasons => {
+            Some(part) if finding.reason().is_empty() || !(layout.has_reasons || is_timed) => {
                 format!("{}: {}", part.test, estimate(part))
             }
             Some(part) => format!("{}: {}; {}", part.test, estimate(part), finding.reason()),

@@ -30,6 +30,8 @@ pub struct Table {
     rows: Vec<Vec<String>>,
     /// Whether it spans both columns of a two-column paper.
     pub(super) is_wide: bool,
+    /// The number of first columns in which a change gets a rule.
+    pub(super) group_columns: usize,
 }
 
 impl Table {
@@ -48,6 +50,7 @@ impl Table {
             columns,
             rows: Vec::new(),
             is_wide: false,
+            group_columns: 0,
         }
     }
 
@@ -83,11 +86,16 @@ impl Table {
                  \\end{{tabular}}}}\n\\end{{{float}}}\n",
                 caption(&self.caption, label, index),
                 Self::line(&self.header),
-                rows.map(|row| Self::line(&self.rows[row]))
-                    .collect::<String>(),
+                self.body(&self.rows[rows]),
             );
         }
         source
+    }
+
+    fn body(&self, rows: &[Vec<String>]) -> String {
+        let groups = rows.chunk_by(|a, b| a[..self.group_columns] == b[..self.group_columns]);
+        let groups = groups.map(|rows| rows.iter().map(|row| Self::line(row)).collect());
+        groups.collect::<Vec<String>>().join("\\midrule\n")
     }
 
     /// Splits the rows into groups that fit on a page.

@@ -145,11 +145,12 @@ function filterClaims(form, list) {
 
 /** Filters the page of repeated figures. Each has a heading of level 3, below the heading of its result. */
 function filterFigures(form) {
-  const figures = [];
+  const [introduction, figures] = [[], []];
   let result;
   for (let element = form.nextElementSibling; element; element = element.nextElementSibling) {
     if (element.localName === "h2") result = element;
     else if (element.localName === "h3") figures.push({ result, elements: [element] });
+    else if (!result) introduction.push(element);
     else if (figures.at(-1)?.result === result) figures.at(-1).elements.push(element);
   }
   for (const figure of figures) {
@@ -159,6 +160,8 @@ function filterFigures(form) {
 
   watch(form, (_, query) => {
     const found = figures.filter(({ text }) => query.matches(terms(words(text, query.replacements))));
+    // On a phone, the introduction would push the matches off the screen.
+    for (const element of introduction) element.hidden = !query.isBlank;
     for (const figure of figures) {
       for (const element of figure.elements) element.hidden = !found.includes(figure);
       figure.result.hidden = !found.some(other => other.result === figure.result);

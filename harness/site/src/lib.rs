@@ -188,10 +188,8 @@ impl<'a> Site<'a> {
         }
         if path == FIGURES_PAGE {
             let mut page = to_html(text);
-            if let Some(start) = page.html.find("<h2 ") {
-                let filter = self.templates.get_template("figures.html")?.render(())?;
-                page.html.insert_str(start, &filter);
-            }
+            let filter = self.templates.get_template("figures.html")?.render(())?;
+            page.html = page.html.replacen("</h1>", &format!("</h1>\n{filter}"), 1);
             return Ok(page);
         }
         if path != FRONT_PAGE {

@@ -15,6 +15,8 @@ const EVIDENCE = "reports/paper/sparsified-sgd/evidence.html";
 const CLAIM = "reports/paper/sparsified-sgd/claims/C1.html";
 const EXPERIMENT = "reports/paper/sparsified-sgd/experiments/text-methods.html";
 const REPEATED_FIGURE = "reports/paper/sgd-max-margin/experiments/figure-2.html";
+const DENSE_FIGURE = "reports/paper/d-ladmm/experiments/figure-2.html";
+const FIGURES = "reports/figures.html";
 const PHONE = { width: 360, height: 780 };
 const DESK = { width: 1280, height: 900 };
 
@@ -237,7 +239,7 @@ test("a claim's numbers: methods, scales, values, the other size, a file", async
   await view.getByLabel("log y").check();
   assert.notEqual(await chart.innerHTML(), before);
   await chart.hover();
-  assert.match(await view.locator("output").textContent(), /: [−\d.]+ at replicate \d/);
+  assert.match(await view.locator("output").textContent(), /: [−\d.]\S* at replicate \d/);
   await chart.focus();
   const value = await view.locator("output").textContent();
   await page.keyboard.press("ArrowLeft");
@@ -253,18 +255,85 @@ test("a claim's numbers: methods, scales, values, the other size, a file", async
   assert.match(readFileSync(join(SITE, dirname(CLAIM), csv), "utf8"), /^claim,.*\nC1,/);
 });
 
-test("a chart draws the published points as hollow markers, which can be hidden", async () => {
-  const page = await open(REPEATED_FIGURE, { viewport: PHONE });
+/** Opens the first chart of a page. */
+async function firstChart(path, options) {
+  const page = await open(path, options);
   const view = page.locator("details.numbers").first();
   await view.locator("summary").click();
   const chart = view.locator("svg.chart");
   await chart.waitFor();
-  const hollow = chart.locator("path[transform][fill='none']");
-  const points = readFileSync(join(__dirname, "../../../papers/sgd-max-margin/published/figure-2-loss.csv"), "utf8");
-  assert.equal(await hollow.count(), points.trim().split("\n").length - 1);
+  return { page, view, chart };
+}
+
+test("no marker of ours covers a published point, and either kind can be shown alone", async () => {
+  const { view, chart } = await firstChart(REPEATED_FIGURE, { viewport: PHONE });
+  const counts = () => Promise.all([".open", ".mark", ".line"].map(kind => chart.locator(kind).count()));
+  const file = readFileSync(join(__dirname, "../../../papers/sgd-max-margin/published/figure-2-loss.csv"), "utf8");
+  const points = file.trim().split("\n").length - 1;
+  const lines = await chart.locator(".line").count();
+  assert.ok(lines > 0);
+  assert.deepEqual(await counts(), [points, 0, lines]);
+  const csv = await view.getByRole("link", { name: "CSV" }).getAttribute("href");
+  assert.equal(readFileSync(join(SITE, dirname(REPEATED_FIGURE), csv), "utf8").match(/,published,/g).length, points);
+
   await view.getByLabel("published").uncheck();
-  assert.equal(await hollow.count(), 0);
-  assert.ok(await chart.locator("path[transform]").count() > 0, "our own curves remain");
+  assert.deepEqual(await counts(), [0, 0, lines]);
+  for (const box of await view.getByRole("group", { name: "Shown" }).getByRole("checkbox").all()) await box.uncheck();
+  assert.equal(await chart.count(), 0);
+  assert.match(await view.locator("output").textContent(), /^Nothing to show/);
+  await view.getByLabel("published").check();
+  assert.deepEqual(await counts(), [points, 0, 0]);
+});
+
+test("a chart has the lines and dashes of its figure, and is redrawn when the phone is turned", async () => {
+  const { page, view, chart } = await firstChart(DENSE_FIGURE, { viewport: PHONE });
+  const file = await view.getByRole("link", { name: "SVG" }).getAttribute("href");
+  const looks = svg => [...new Set([...svg.matchAll(/<path class="((?:line|law|theirs) [^"]*[cd]\d)"([^>]*)>/g)].map(([, kind, rest]) =>
+    kind + rest.match(/ (?:fill|stroke)[-a-z]*="[^"]*"/g).join("")))].sort();
+  const drawn = looks(await chart.innerHTML());
+  assert.ok(drawn.some(look => /^theirs.*dasharray/.test(look)), drawn.join("\n"));
+  assert.deepEqual(drawn, looks(readFileSync(join(SITE, dirname(DENSE_FIGURE), file), "utf8")));
+
+  await page.setViewportSize({ width: PHONE.height, height: PHONE.width });
+  await page.waitForFunction(width => document.querySelector("svg.chart").width.baseVal.value > width, 1.5 * PHONE.width);
+});
+
+test("an axis of a chart has at least two ticks, in one notation", async () => {
+  const page = await open(PAPER);
+  const labels = (low, high, log) => page.evaluate(([low, high, log]) => {
+    const values = ticks([low, high], log);
+    return values.map(tickLabel(values)).join(" ");
+  }, [low, high, log]);
+  assert.equal(await labels(1e-8, 2e-3, true), "10⁻⁸ 10⁻⁷ 10⁻⁶ 10⁻⁵ 10⁻⁴ 10⁻³");
+  assert.equal(await labels(0, 2e9, false), "0 5×10⁸ 10⁹ 1.5×10⁹ 2×10⁹");
+  assert.equal(await labels(2.1, 9, true), "4 6 8");
+  assert.equal(await labels(100.001, 100.0039, false), "100.001 100.002 100.003");
+});
+
+test("the page of figures is filtered by text, and the address keeps the choice", async () => {
+  const page = await open(FIGURES, { viewport: PHONE });
+  const shown = selector => page.locator(`main ${selector}:visible`).allTextContents();
+  const all = await shown("h3");
+  assert.ok(all.length > 20 && all.length === await found(page), `${all.length} figures`);
+  await page.keyboard.press("/");
+  await page.keyboard.type("bn-gd-ols");
+  const own = all.filter(heading => heading.includes("bn-gd-ols"));
+  assert.deepEqual(await shown("h3"), own);
+  assert.ok(own.length > 0 && (await shown("img")).length <= own.length);
+  assert.ok((await tops(page, ["main h3:visible"]))[0] < PHONE.height, "the first match is on the first screen");
+  await page.reload();
+  assert.equal(await found(page), own.length);
+
+  await page.getByLabel("Filter the figures").fill("no-such-paper");
+  assert.deepEqual(await shown(":is(h2, h3, img, details)"), []);
+});
+
+test("the mark of an unread paper can be searched", async () => {
+  const page = await open(FRONT);
+  const marked = await page.locator(".topic li", { has: page.locator(".says", { hasText: "(text not read)" }) }).evaluateAll(all => all.map(card => card.dataset.paper));
+  await page.getByRole("searchbox").fill("text not read");
+  assert.ok(marked.length > 0);
+  assert.deepEqual((await shownPapers(page)).slice(0, marked.length).sort(), marked.sort());
 });
 
 test("no label runs past the edge of a chart on a phone", async () => {
@@ -378,7 +447,7 @@ test("nothing is cut off or too small to read on a phone", async () => {
   const summaries = await papers(await open(FRONT));
   const races = ["compression", "decentralised", "networks", "optimisers"].map(race => `reports/paper/${race}/index.html`);
   const evidence = summaries.map(path => path.replace("index.html", "evidence.html"));
-  const others = [FRONT, CLAIMS, CLAIM, EXPERIMENT, "reports/index.html", "reports/performance/index.html", "reports/performance/history.html"];
+  const others = [FRONT, CLAIMS, FIGURES, CLAIM, EXPERIMENT, "reports/index.html", "reports/performance/index.html", "reports/performance/history.html"];
   const page = await open(PAPER, { viewport: PHONE });
   const cut = [];
   for (const path of [...summaries, ...evidence, ...races, ...others]) {

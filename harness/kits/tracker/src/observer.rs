@@ -95,7 +95,7 @@ pub struct Isolation<'a> {
     pub shared: &'a [PathBuf],
     /// The other paths that are not copied.
     pub in_place: &'a [PathBuf],
-    /// When the command began. The run may also overwrite the files that were modified since.
+    /// When the command began. The run may also overwrite the files that were modified since, unless they have a copy.
     pub began: SystemTime,
 }
 
@@ -312,6 +312,9 @@ impl Observer {
         ];
         let in_place = isolation.in_place.iter().chain(isolation.shared);
 
+        let mut unfinished = logged(&outputs.join(WRITTEN));
+        unfinished.retain(|_, stamp| stamp.is_empty());
+
         fs::create_dir_all(folder.join(PACKAGE))?;
         fs::create_dir_all(folder.join("requests"))?;
         for (name, bytes) in [
@@ -319,6 +322,7 @@ impl Observer {
             ("shared", list(isolation.shared)),
             ("in-place", list(in_place.map(|path| path.join("")))),
             ("made", list(made(outputs))),
+            ("unfinished", list(unfinished.keys())),
             ("system", list(SYSTEM.split(' '))),
             ("wide", list(wide_folders(&scope.root))),
             ("configurations", list(CONFIGURATIONS)),

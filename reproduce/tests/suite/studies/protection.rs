@@ -179,3 +179,21 @@ fn what_a_child_or_an_update_destroys_has_a_copy_with_the_same_permissions() {
         );
     }
 }
+
+#[test]
+#[ignore = "needs Python"]
+fn a_file_that_replaces_the_output_of_a_killed_run_keeps_a_copy() {
+    let folder = python(
+        "disk = open('where').read(); open(disk + '/best', 'w').write('new')\n\
+         if os.path.exists(disk + '/fuse'): os.kill(os.getppid(), 9)",
+    );
+    write(&folder, "../disk/fuse", "");
+    let run = with_frames(&folder);
+    run();
+    fs::remove_file(beside(&folder, "disk/fuse")).expect("a file");
+    folder.write("../disk/best", "trained by hand");
+
+    let output = run();
+    assert_contains(&output, &["hold? Yes"]);
+    assert_eq!(read(&folder, named_copy(&output)), "trained by hand");
+}

@@ -124,7 +124,8 @@ impl Process {
             let traits = serde_json::from_slice(frame.payload).unwrap_or_default();
             process.import = Arc::new(Import::new(process.new_events(), &mut declaration, &traits));
             // A path may have been built for output, so its file does not enter the id.
-            for file in process.import.observed.of("built") {
+            let observed = &process.import.observed;
+            for file in observed.of("built").filter(|it| !observed.has_read(it)) {
                 process.pending.add("built", file.clone());
             }
             return Ok((process, declaration, traits));

@@ -10,23 +10,25 @@ from .paths import MADE_LOG, STORE, as_path, locate, read_list, status_of
 from .reads import incidental, read
 
 SHARED = paths.folders(read_list("shared"))
-# The files that earlier runs have made, once they are needed.
-earlier_made: "set[str] | None" = None
+# The lists of the files that earlier runs have made, and of those whose runs were killed, once they are needed.
+lists: "dict[str, set[str]]" = {}
 # The paths that any run has made, and the length of the log that they come from.
 all_made: "set[str]" = set()
 log_length = 0
 
 
+def is_listed(path: str, name: str) -> bool:
+    """Returns whether a path is in one of those lists."""
+    return path in (lists[name] if name in lists else lists.setdefault(name, set(read_list(name))))
+
+
 def is_protected(path: str, status: os.stat_result) -> bool:
     """Returns whether a file is the user's: not in `shared`, from before the command, and not made by a run."""
-    global earlier_made, log_length
+    global log_length
     if not S_ISREG(status.st_mode) or not status.st_size or (path + "/").startswith(SHARED):
         return False
-    if status.st_mtime_ns > paths.BEGAN:
-        # A copy shows that it is older, although another program or an append has changed it since.
-        return bool(status_of(paths.ORIGINALS + path))
-    earlier_made = set(read_list("made")) if earlier_made is None else earlier_made
-    if path in earlier_made:
+    # A copy shows that it is older, even if another program or an append has changed it since.
+    if (status.st_mtime_ns > paths.BEGAN and not status_of(paths.ORIGINALS + path)) or is_listed(path, "made"):
         return False
     if status.st_ctime_ns <= paths.BEGAN or not status_of(MADE_LOG):
         return True
@@ -56,6 +58,10 @@ def write(name: object, destroys: bool = True, follows_link: bool = True) -> Non
         if destroys:
             raise RefusedError(1, "a run of a study may not overwrite or delete this file", path)
         request("file", path)
+    elif found and has_data and found.st_mtime_ns <= paths.BEGAN and is_listed(path, "unfinished"):
+        # The user may have replaced what the killed run had left.
+        report("updated", path)
+        request("save", path)
     if (destroys or not has_data) and not (found and S_ISDIR(found.st_mode)):
         append(MADE_LOG, path)
         report("made", path)

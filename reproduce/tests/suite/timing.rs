@@ -139,7 +139,7 @@ fn noisy_times_get_more_rounds_unless_their_number_is_given() {
     let noise =
         "    global replays\n    replays += 1\n    cost *= 1 + (replays % 3 == 0)\n    needed +=";
     let experiment = EXPERIMENT.replace("    needed +=", noise);
-    let counter = tempfile::tempdir().expect("a folder");
+    let counter = harness_testkit::tempfile::tempdir().expect("a folder");
     let count = format!(
         "replays += 1\n    if cell._stopwatch: print(replays, end='', file=open('{}/replays', 'w'))",
         counter.path().display()

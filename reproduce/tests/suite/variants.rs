@@ -269,8 +269,5 @@ fn a_file_on_an_axis_is_announced_and_nothing_judged_is_said_so() {
     );
     let compared = world.succeed(&["compare", "quick", "mine"]);
     let lost = compared.lines().find(|line| line.contains("verdicts  "));
-    assert!(
-        lost.is_some_and(|line| line.ends_with("C16")),
-        "{compared}"
-    );
+    assert!(lost.is_some_and(|line| line.ends_with("C16")), "{compared}");
 }

@@ -55,7 +55,10 @@ fn every_edit_that_ends_a_failure_leaves_a_reservation() {
         (edit(&manifest, statement, ""), "removed-test"),
         (loosened(&manifest).replace("C2", "C3"), "removed-test"),
         (loosened(&manifest), "changed-test"),
-        (edit(&manifest, "paper = 3", "paper = -99"), "changed-test"),
+        (
+            edit(&manifest, "{ smoke = 2, paper = 3 }", "-99"),
+            "changed-test",
+        ),
     ] {
         // Version 0.16 wrote no table.
         repository.remove(FAILURES);

@@ -81,13 +81,15 @@ fn parse(text: &str) -> Result<Vec<PointsRow>, String> {
     Ok(rows)
 }
 
-/// Returns the separator that gives the most numbers, and then the fewest other cells.
+/// Returns the separator that splits lines into the most numbers, and then the fewest other cells.
 fn separator(text: &str) -> char {
     let score = |separator: &char| {
         let rows = lines(text).filter(|(_, line)| remark(line).is_none());
         let cells = rows
             .take(SAMPLE_LINES)
-            .flat_map(|(_, line)| split(line, *separator));
+            .map(|(_, line)| split(line, *separator))
+            .filter(|cells| cells.len() > 1)
+            .flatten();
         // In `1, 2`, the first cell would be a number with a decimal comma.
         let is_number = |cell: &String| !cell.ends_with(',') && number::evidence(cell).is_some();
         let (numbers, others): (Vec<_>, Vec<_>) =

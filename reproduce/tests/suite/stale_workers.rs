@@ -191,14 +191,15 @@ fn the_data_that_a_configuration_names_is_an_input() {
 fn neither_a_bare_word_nor_a_cache_of_compiled_code_is_an_input() {
     // The shell stands for another program, and the second file for numba's.
     let folder = paper(
-        "os.system('cat $(cat ../where) >&2') + len(open('__pycache__/f.nbi').read() + 'w') * 0",
+        "os.system('cat $(cat ../where) >&2') + len(f'../../v/{start}.csv') + len(open('__pycache__/f.nbi').read() + 'w') * 0",
     );
-    for name in ["../../w", "__pycache__"] {
+    for name in ["../../v", "../../w", "__pycache__"] {
         fs::create_dir(folder.path().join(name)).expect("a new folder");
     }
     folder.write("../where", "../../w/other");
     for (text, expected) in [("1", 12), ("22", 0)] {
         folder.write("../../w/other", text);
+        folder.write(&format!("../../v/new-{text}"), text);
         folder.write("__pycache__/f.nbi", text);
         let (ran, errors) = run(&folder, "", &[]);
         assert!(

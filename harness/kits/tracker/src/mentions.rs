@@ -32,10 +32,10 @@ pub struct Mentions(BTreeSet<String>);
 pub struct Mentioned {
     /// The files and folders that exist.
     pub existing: BTreeSet<PathBuf>,
-    /// Those of them that one string spells out from the top of the file system, apart from placeholders.
-    pub spelt: BTreeSet<PathBuf>,
     /// The names that an existing folder lacks.
     pub missing: BTreeSet<PathBuf>,
+    /// Whether the names in every folder are matched against a pattern. A watch would see that as a listing.
+    expands_all: bool,
 }
 
 impl Mentions {
@@ -129,6 +129,19 @@ impl Mentions {
         self.0.extend(other.0.iter().cloned());
     }
 
+    /// Returns the paths that one string spells out from the top of the file system, apart from placeholders.
+    pub fn spelt(&self, root: &Path) -> BTreeSet<PathBuf> {
+        let mut found = Mentioned {
+            expands_all: true,
+            ..Mentioned::default()
+        };
+        let (words, wide) = (self.0.iter().map(|word| expand(word)), wide_folders(root));
+        for word in words.filter(|word| word.starts_with('/')) {
+            found.add(Path::new("/"), &word, &wide);
+        }
+        found.existing
+    }
+
     /// Finds the paths for a program in the real path `root`, whose relative paths start at `bases`.
     pub fn resolve(&self, root: &Path, bases: &[PathBuf]) -> Mentioned {
         let mut found = Mentioned::default();
@@ -137,7 +150,6 @@ impl Mentions {
         for word in words.iter().filter(|word| word.starts_with('/')) {
             found.add(Path::new("/"), word, &wide);
         }
-        found.spelt.clone_from(&found.existing);
 
         let folders = found.existing.iter().filter(|path| path.is_dir());
         let mut folders: Vec<PathBuf> = folders.take(MAX_BASES).cloned().collect();
@@ -223,7 +235,12 @@ impl Mentioned {
             .map(pattern_of)
             .collect();
         let is_wide = wide.contains(&real);
-        if names.last().is_some_and(|it| it != "*") && !(is_wide && names[0] == "*") {
+        let is_expanded = if is_wide {
+            names[0] != "*"
+        } else {
+            self.expands_all
+        };
+        if is_expanded && names.last().is_some_and(|it| it != "*") {
             let start = Pattern::escape(&folder.to_string_lossy());
             let paths = glob::glob(&format!("{start}/{}", names.join("/")));
             self.existing

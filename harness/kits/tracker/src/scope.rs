@@ -73,6 +73,7 @@ impl Scope {
     }
 
     /// Adds the paths that are mentioned, also in a mentioned configuration file. Returns those that are missing.
+    /// Call it before the program starts, since a watch would see those files being read.
     pub fn add(&self, mut mentions: Mentions) -> io::Result<BTreeSet<PathBuf>> {
         let found = mentions.resolve(&self.root, &self.bases);
         mentions.add_configurations(&found.existing);
@@ -99,7 +100,7 @@ impl Scope {
             {
                 let mut mentions = Mentions::default();
                 mentions.add_file(path);
-                self.add(mentions).map(drop)
+                self.cover(mentions.resolve(&self.root, &self.bases).existing)
             }
             "save" => (self.keep)(&real, Contact::Saved),
             "file" => (self.keep)(&real, Contact::Named).and_then(|()| self.cover([path.into()])),

@@ -211,7 +211,7 @@ impl Script {
         let mut observed = observer.finish();
         observed.add_success(leader);
         drop(watching);
-        let intact = self.check_originals(&mentioned, &observed, run, callbacks);
+        let intact = self.check_originals(&mentioned, &mut observed, run, call, callbacks);
         // Even an interrupted run must note what it wrote, or that would later look like an edit.
         let outside = shared.after(&observed, suspects);
         (callbacks.stop)()?;

@@ -99,7 +99,7 @@ impl Script {
         self.named_code
             .keys()
             .for_each(|name| mentions.add_file(&root.join(name)));
-        let paths = mentions.resolve(root, &[]).spelt;
+        let paths = mentions.spelt(root);
         paths.iter().flat_map(|path| path.canonicalize()).collect()
     }
 
@@ -107,13 +107,18 @@ impl Script {
     pub(super) fn check_originals(
         &self,
         mentioned: &Mentioned,
-        observed: &Observed,
+        observed: &mut Observed,
         run: &RunFolder,
+        call: &Call,
         callbacks: Callbacks<'_>,
     ) -> Result<(), Failure> {
         let Mentioned {
             originals, spelt, ..
         } = mentioned;
+        // Each call may have its own file of results.
+        for file in self.unprotected(call) {
+            observed.add("updated", file);
+        }
         let commands: Vec<_> = lock(&self.survey).mentioned.keys().cloned().collect();
         let alone = originals.watching.try_write();
         let (notices, loss) = originals.check(observed, spelt, alone.is_ok());

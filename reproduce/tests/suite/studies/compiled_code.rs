@@ -142,7 +142,7 @@ fn a_path_that_the_script_builds_is_an_input() {
 fn a_built_path_of_the_runs_own_output_is_no_input() {
     let folder = python(
         "import ctypes; c = ctypes.CDLL(None); path = os.path.join(open('where').read(), 'best.pt')\n\
-         if method == 'a': c.write(c.creat(path.encode(), 0o644), b'%9f' % loss, 8)",
+         if method == 'a': c.close(c.creat(path.encode(), 0o644))",
     );
     write(&folder, "../disk/other", "");
     let run = with_frames(&folder);

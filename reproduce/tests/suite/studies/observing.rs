@@ -190,7 +190,9 @@ fn a_project_that_cannot_be_imported_from_the_copy_is_announced() {
     );
     assert_eq!(read(&folder, "best.pt"), "mine");
     add_keys(&folder, suggested(&messages, "shared"));
-    assert_contains(&run_with(&folder, &[("PYTHONPATH", &path)]), &["hold? Yes"]);
+    // The shared module leads to the user's own checkpoint.
+    let messages = run_with(&folder, &[("PYTHONPATH", &path)]);
+    assert_contains(&messages, &["your file `best.pt`"]);
 
     for (line, is_hidden) in [
         ("PYTHONPATH=src", true),

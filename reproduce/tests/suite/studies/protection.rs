@@ -19,7 +19,7 @@ fn named_copy(output: &str) -> &str {
 }
 
 fn is_cached(folder: &Folder, contents: &str) -> bool {
-    let cached = files(&folder.path().join("study/runs"));
+    let cached = files(&folder.path().join("study/runs/script-runs/originals"));
     cached.values().any(|it| it == contents.as_bytes())
 }
 

@@ -257,7 +257,9 @@ fn normalising_has_one_parameter_and_equals_clipping_below_all_lengths() {
 #[test]
 fn noisy_rounds_meet_the_derived_bounds() {
     let (rounds, noise, start) = (400.0, 0.5, [3.0, 4.0]);
-    let quadratics = spheres(2, &[0.0; 6]);
+    // At the curvature L = 1, normalising attains its bound in expectation, so half of all runs exceed it.
+    let mut quadratics = spheres(2, &[0.0; 6]);
+    quadratics.curvatures.fill(0.5);
     // With C = 1 and R = 5, the best step size gives the bound R·√(added/K) of the fact sheet.
     let holds = |bound, added: f64, progress: fn(f64, f64) -> f64| {
         let round = Round {

@@ -130,7 +130,8 @@ fn the_predicted_gap_is_twice_lambda_times_the_variance() {
     );
 
     // The fits lag behind λ, which falls until the last step.
-    let long = cells().run("fits", &axes, &[1500]);
+    let axes = "levels=4 units=6 graph=alone covariate=false estimate=pushed";
+    let long = cells().run("fits", axes, &[1500]);
     assert!((0.95..1.1).contains(&long.value_at(1500, "over-theory")));
 }
 

@@ -75,7 +75,8 @@ pub(crate) fn times(column: &[Option<&Summary>], is_cost: bool) -> Vec<String> {
 /// Rounds a median to three significant digits, and the ends of its interval to the same decimal place.
 pub(crate) fn three_digits(y: &Summary) -> [String; 3] {
     let size = numbers(y).into_iter().find(|value| value.is_normal());
-    let place = size.map_or(0, |size| magnitude(size) - 2);
+    // Rounding 9.996 carries into a further digit.
+    let place = size.map_or(0, |size| magnitude(size / 0.9995) - 2);
     numbers(y).map(|value| with_power([value], place, None, true, |[text]| text))
 }
 

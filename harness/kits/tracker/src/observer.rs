@@ -441,8 +441,18 @@ impl Observer {
                 accesses.listed.retain(|it| !it.starts_with(output));
             }
         }
+        // Runs may go on writing these. A watch that starts while one is open takes its closing for a read.
+        let is_left = |file: &Path| self.left.contains(file) || is_newer(file, self.began);
+        let is_fresh = |file: &Path| {
+            let modified = file.metadata().and_then(|it| it.modified());
+            modified.is_ok_and(|time| time > self.began)
+        };
+        let read = std::mem::take(&mut accesses.read).into_iter();
+        let (outputs, inputs) = read.partition(|it| is_left(it) && is_fresh(it));
+        accesses.read = inputs;
+        accesses.rewritten.extend::<BTreeSet<_>>(outputs);
         observed.add_accesses(accesses);
-        observed.settle_built(|file| self.left.contains(file) || is_newer(file, self.began));
+        observed.settle_built(is_left);
         if observed.has("writable") || observed.has("saved") {
             let made = logged(&self.outputs.join(WRITTEN));
             observed.settle_writable(|file| {

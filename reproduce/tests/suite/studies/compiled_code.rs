@@ -128,12 +128,17 @@ fn a_path_that_the_script_builds_is_an_input() {
             "import ctypes, pathlib, sqlite3; c = ctypes.CDLL(None); home = pathlib.Path.home()\n{statement}"
         ));
         write(&folder, "../disk/my data/table", "1");
-        let run = || run_with(&folder, &[("HOME", &beside(&folder, "disk"))]);
-        run();
+        let home = beside(&folder, "disk");
+        run_with(&folder, &[("HOME", &home)]);
+        let plan = || {
+            let mut command = folder.command(&["--root", "study", "run", "--plan"]);
+            let output = command.env("HOME", &home).output().expect("it starts");
+            String::from_utf8_lossy(&output.stdout).into_owned()
+        };
         folder.write("../disk/unread", "");
-        assert_contains(&run(), &[ALL_CACHED]);
+        assert_contains(&plan(), &[ALL_CACHED]);
         folder.write(&format!("../disk/my data/{changed}"), "2");
-        assert_contains(&run(), &["8 because `../disk/my data/"]);
+        assert_contains(&plan(), &["0 cached, 8 to run"]);
     }
 }
 
@@ -142,7 +147,7 @@ fn a_path_that_the_script_builds_is_an_input() {
 fn a_built_path_of_the_runs_own_output_is_no_input() {
     let folder = python(
         "import ctypes; c = ctypes.CDLL(None); path = os.path.join(open('where').read(), 'best.pt')\n\
-         if method == 'a': c.close(c.creat(path.encode(), 0o644))",
+         if method == 'a': c.write(c.creat(path.encode(), 0o644), b'%9f' % loss, 8)",
     );
     write(&folder, "../disk/other", "");
     let run = with_frames(&folder);

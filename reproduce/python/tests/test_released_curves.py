@@ -73,3 +73,18 @@ def test_the_stored_runs_export_their_values_and_published_points():
     succeed("export curves tex --size full --format latex")
     for folder in ["../latex-curves", "tex"]:
         assert "6.46" in Path(folder, "figures/descent-long.tex").read_text(encoding="utf-8")
+
+
+def test_a_figure_keeps_its_stored_result_until_it_runs_again():
+    def rules():
+        return {figure["rule"] for figure in load(REPORT / "conclusion.json")["figures"]}
+
+    succeed("report")
+    assert "bands.csv" not in succeed("check --json")
+    succeed("update --jobs 1")
+    succeed("export curves stored --size full --format csv")
+    assert rules() == {"tolerance"}
+    assert {row["ours"] for row in rows("stored/published.csv")} == {""}
+
+    succeed("run --size full --jobs 1")
+    assert rules() == {"band"}

@@ -142,6 +142,7 @@ impl OwnReport<'_> {
     /// Like [`other_numbers`], but if the estimates are the same, ignores wording and new kinds of audit rows.
     fn other_results(self, mut fresh: Report) -> Option<Change> {
         keep_shared_x_bands(&mut fresh, self.report);
+        fresh.keep_earlier_figures(self.report);
         let change = other_numbers(&fresh, self.report)?;
         let estimates = |report: &Report| -> Vec<String> {
             let findings = self

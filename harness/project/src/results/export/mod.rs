@@ -13,7 +13,9 @@ use harness_core::manifest::{split_files, split_points};
 use harness_core::tuning::is_pilot;
 use harness_core::{Cell, RunTable, Size};
 use harness_report::latex::Document;
-use harness_report::{Context, Files, Format, Origin, Results, RoCrate, export_as, write_export};
+use harness_report::{
+    Context, Files, Format, Origin, Report, Results, RoCrate, export_as, write_export,
+};
 use harness_scheduler::Work;
 
 use crate::error::usage_error;
@@ -130,7 +132,13 @@ fn export_paper(project: &Project, request: &ExportRequest) -> Result<Exported> 
         None => stored(project, &work, &origin.command)?,
     };
     let context = context(project, &with_full_size(project, &paper, *size), *size)?;
-    let results = project.measure(&paper.paper, &paper.manifest, *size, &table, &context);
+    let mut results = project.measure(&paper.paper, &paper.manifest, *size, &table, &context);
+    // An export gives a figure the result that the report's pages show.
+    if !paper.manifest.curves.is_empty()
+        && let Ok(stored) = Report::read(&committed_folder(project, *size, paper.slug()))
+    {
+        results.report.keep_earlier_figures(&stored);
+    }
 
     let metadata = metadata(
         project,

@@ -124,7 +124,12 @@ fn a_users_table_is_used_whole_or_not_at_all() {
 fn a_tuned_grid_is_coarser_than_the_rules_and_still_fine_enough() {
     for method in ["lpi-agd", "coreset-agd"] {
         let [rule, tuned] = ["rule", "tuned"].map(|grid| {
-            let axes = [("method", method), ("grid", grid), ("target", "1e-4")];
+            let axes = [
+                ("method", method),
+                ("grid", grid),
+                ("degree", "4"),
+                ("target", "1e-4"),
+            ];
             run(&PAPER, "race", &axes).records.scalars
         });
         assert!(tuned["points"] < rule["points"], "{method}");

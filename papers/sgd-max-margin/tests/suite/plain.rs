@@ -92,9 +92,10 @@ fn every_kernel_of_an_epoch_agrees() {
 
 #[test]
 fn gradient_descent_in_the_plane_agrees() {
-    let rng = &mut seeded_rng(4);
-    let draw = |_| {
-        Instance::new(planted([2, 2, 8], [0.5, 2.0], rng), Change::None, rng).expect("separable")
+    let draw = |lane: usize| {
+        let mut rows = fixed().rows;
+        rows.values[15] -= 0.1 * lane as f64;
+        Instance::new(rows, Change::None, &mut seeded_rng(4)).expect("separable")
     };
     let sets: Vec<Instance> = (0..SETS).map(draw).collect();
     let order: Vec<u32> = (0..8).collect();

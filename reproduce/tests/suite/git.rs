@@ -107,7 +107,9 @@ fn a_project_in_a_subfolder_is_compared_and_updated_whatever_the_settings() {
             .output()
             .expect("it starts");
         assert!(output.status.success(), "{output:?}");
-        assert_eq!(json(&String::from_utf8_lossy(&output.stdout))["read"], 0);
+        // Without the record, other line endings look like other code, which runs again.
+        let read = json(&String::from_utf8_lossy(&output.stdout))["read"].take();
+        assert_eq!(read, if has_record { 0 } else { 6 });
         if has_record {
             repository.git("first", &format!("rm -q {REPORT}/measured-with.toml"));
             repository.commit();

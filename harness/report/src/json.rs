@@ -169,6 +169,7 @@ fn figures(results: &Results<'_>) -> Value {
         context! {
             source => figure.source,
             result => figure.agreement.name(),
+            at_full_size => results.full_size().and_then(|it| it.figures.get(figure.source)),
             rule => if figure.is_earlier { EARLIER_RULE } else { BAND_RULE },
             fitted => figure.is_fitted(),
             claims => figure.claims.iter().map(|claim| &claim.id).collect::<Value>(),

@@ -184,11 +184,11 @@ fn value_of(variable: &str) -> Option<String> {
     env::var_os(variable)?.into_string().ok()
 }
 
-/// Replaces a leading `~` or variable by its value.
+/// Replaces a leading `~`, `{Path.home()}` or variable by its value.
 fn expand(word: &str) -> String {
     let (start, rest) = word.split_once('/').unwrap_or_default();
     let name = match start {
-        "~" => Some("HOME"),
+        _ if start == "~" || start.ends_with("home()}") => Some("HOME"),
         _ => expanded_variables(start).find(|it| start.trim_matches(['$', '{', '}']) == *it),
     };
     let value = name.and_then(value_of);

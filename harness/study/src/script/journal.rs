@@ -91,6 +91,24 @@ impl Journal {
         fs::rename(self.folder.join(PARTIAL), copy)
     }
 
+    /// Keeps what another program has written since a file was copied. An append renews the copy. Any other version is
+    /// kept beside it, and its path is returned.
+    pub(super) fn renew(&self, file: &Path) -> io::Result<Option<PathBuf>> {
+        let now = stamp(file);
+        let is_saved_by_run = logged(&self.folder.join(OVERWRITTEN)).get(file) == Some(&now);
+        if is_saved_by_run || now == stamp(&self.copy_of(file)) {
+            return Ok(None);
+        }
+        if self.is_intact(file) {
+            return self.keep(file).map(|()| None);
+        }
+
+        let folder = self.folder.join(REPLACED).join(now.replace('/', "-"));
+        let version = folder.join(file.strip_prefix("/").unwrap_or(file));
+        fs::create_dir_all(version.parent().unwrap_or(&folder))?;
+        fs::copy(file, &version).map(|_| Some(version))
+    }
+
     /// Returns the files that have a copy.
     pub(super) fn files(&self) -> Vec<PathBuf> {
         let is_copy = |it: &walkdir::DirEntry| {
@@ -126,8 +144,8 @@ impl Journal {
         Some(replaced)
     }
 
-    /// Compares a file with its copy, and restores it if that is allowed.
-    pub(super) fn settle(&self, file: &Path) -> Fate {
+    /// Returns whether a file still starts with the contents of its copy.
+    fn is_intact(&self, file: &Path) -> bool {
         let bytes = |path: &Path| {
             Some(
                 BufReader::new(File::open(path).ok()?)
@@ -136,13 +154,17 @@ impl Journal {
             )
         };
         let copy = self.copy_of(file);
-        let is_intact = copy.exists() && stamp(file) == stamp(&copy)
+        copy.exists() && stamp(file) == stamp(&copy)
             || bytes(&copy)
                 .zip(bytes(file))
                 .is_some_and(|(mut old, mut new)| {
                     old.all(|byte| byte.is_some() && new.next() == Some(byte))
-                });
-        if is_intact {
+                })
+    }
+
+    /// Compares a file with its copy, and restores it if that is allowed.
+    pub(super) fn settle(&self, file: &Path) -> Fate {
+        if self.is_intact(file) {
             return Fate::Intact;
         }
         self.restore(file).map_or(Fate::Changed, Fate::Restored)

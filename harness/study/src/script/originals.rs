@@ -48,9 +48,11 @@ struct State {
     notices: Vec<String>,
 }
 
-/// Returns whether a file is code or an executable, which runs do not overwrite.
-fn is_program(file: &Path) -> bool {
-    let is_executable = file.metadata().is_ok_and(|it| it.mode() & 0o100 != 0);
+/// Returns whether a file is code or an executable, which runs do not overwrite. Some file systems call every file
+/// executable, so that spares only the copy of a file that no run has named.
+fn is_program(file: &Path, contact: Contact) -> bool {
+    let is_executable =
+        contact == Contact::Nearby && file.metadata().is_ok_and(|it| it.mode() & 0o100 != 0);
     let has_no_type =
         file.extension().is_none() || file.parent().is_some_and(|it| it.ends_with("bin"));
     is_code(file) || is_executable && has_no_type
@@ -131,14 +133,25 @@ impl Originals {
             .to_string_lossy()
             .starts_with(&*hidden.to_string_lossy());
         let is_needless = contact != Contact::Saved
-            && (self.left.contains(file) || is_program(file) || is_newer(file, self.began));
-        if length == 0
-            || !is_writable
-            || is_needless
-            || is_hidden && contact == Contact::Nearby
-            || self.journal.copy_of(file).exists()
-        {
+            && (self.left.contains(file)
+                || is_program(file, contact)
+                || is_newer(file, self.began));
+        if length == 0 || !is_writable || is_needless || is_hidden && contact == Contact::Nearby {
             return Ok(());
+        }
+        if self.journal.copy_of(file).exists() {
+            if contact != Contact::Saved {
+                return Ok(());
+            }
+            let renewed = self.journal.renew(file).map(|version| {
+                state.notices.extend(version.map(|version| {
+                    let [name, version] = [file, &version].map(Path::display);
+                    format!(
+                        "`{name}` had changed before a run saved it; that version is in `{version}`"
+                    )
+                }));
+            });
+            return self.stop_unless_copied(file, renewed);
         }
 
         state.stamps.insert(file.to_owned(), Some(stamp(file)));
@@ -149,9 +162,16 @@ impl Originals {
             return Ok(());
         }
         (*files, *bytes) = (*files + 1, *bytes + length);
-        if self.failure.get().is_none()
-            && let Err(error) = self.journal.keep(file)
-        {
+        let copied = match self.failure.get() {
+            None => self.journal.keep(file),
+            Some(_) => Ok(()),
+        };
+        self.stop_unless_copied(file, copied)
+    }
+
+    /// Fails if this copy or an earlier one has failed.
+    fn stop_unless_copied(&self, file: &Path, copied: io::Result<()>) -> io::Result<()> {
+        if let Err(error) = copied {
             let reason = format!(
                 "could not be copied to `{}` ({error}), so the script was stopped before it could overwrite it",
                 self.journal.folder.display()

@@ -197,3 +197,30 @@ fn a_file_that_replaces_the_output_of_a_killed_run_keeps_a_copy() {
     assert_contains(&output, &["hold? Yes"]);
     assert_eq!(read(&folder, named_copy(&output)), "trained by hand");
 }
+
+#[test]
+#[ignore = "needs Linux and Python"]
+fn what_another_job_writes_before_or_during_a_saving_call_is_kept() {
+    let start = "import ctypes, frames; path = os.path.join(open('where').read(), 'table')\n\
+                 wait = f'until grep -q other {path}; do sleep 0.01; done'\n\
+                 job = lambda sign: ctypes.CDLL(None).system(f'(echo other job {sign}{path} &); {wait}'.encode())\n";
+    for (script, contents) in [
+        ("job('>>'); frames.write_table(path)", "mine other job\n"),
+        ("frames.export(path, lambda: job('>'))", "other job\n"),
+    ] {
+        let folder = python(&format!("{start}{script}"));
+        write(&folder, "../disk/table", "mine ");
+        drop(with_frames(&folder));
+        let package = read(&folder, "../site-packages/frames.py");
+        folder.write(
+            "../site-packages/frames.py",
+            &(package + "\ndef export(file, wait): os.fspath(file); wait()"),
+        );
+        let mut command = folder.command(&["--root", "study", "run", "--jobs", "1"]);
+        let output = command
+            .env("PYTHONPATH", beside(&folder, "site-packages"))
+            .output();
+        assert!(output.is_ok_and(|it| !it.status.success()), "{script}");
+        assert_eq!(read(&folder, "../disk/table"), contents);
+    }
+}

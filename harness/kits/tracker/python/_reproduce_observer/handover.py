@@ -72,12 +72,22 @@ def mention(path: object) -> None:
         save(outside(name), status, savers[-1]) if savers else expose(name, mode[:1] == "a" or "+" in mode)
 
 
+def bytes_written() -> int:
+    """Returns the number of bytes that this process has written, or 0 if the system does not count them."""
+    if not status_of("/proc/self/io"):
+        return 0
+    with paths.raw_open("/proc/self/io", "rb") as counters:
+        return int(counters.read().split(b"wchar:")[1].split()[0])
+
+
 def save(path: str, status: os.stat_result, frame: Any) -> None:
-    """Has a file copied that a function is about to save, and notes in the journal if it changes during that call."""
+    """Has a file copied that a function is about to save, and notes in the journal if that call changes it."""
 
     def compare() -> None:
-        if stamp(status_of(path)) != stamp(status):
-            append(paths.ORIGINALS + "/.overwritten", stamp(status_of(path)) + path)
+        now = status_of(path)
+        # Another program may have changed a file that the function only reads.
+        if now and stamp(now) != stamp(status) and bytes_written() - before >= max(now.st_size, 1):
+            append(paths.ORIGINALS + "/.overwritten", stamp(now) + path)
 
     def profile(current: object, event: str, _: object) -> None:
         if current is frame and event == "return":
@@ -88,6 +98,7 @@ def save(path: str, status: os.stat_result, frame: Any) -> None:
         report("saved", path)
     if path and is_protected(path, status):
         request("save", path)
+        before = bytes_written()
         if not sys.getprofile():
             sys.setprofile(profile)
 

@@ -1,7 +1,9 @@
 //! Measures the error rates of the rule for repeated figures: `just bench-figures`.
 //!
-//! One of our own runs plays the paper, and ten others give the band. Its curves are then distorted, one at a time.
+//! One of our own runs plays the paper, and ten others give the band. Its curves are then distorted, all together
+//! and one at a time.
 
+use std::collections::BTreeMap;
 use std::error::Error;
 
 use harness_core::manifest::{PublishedCurve, PublishedPoints};
@@ -93,10 +95,21 @@ fn distance(one: &PublishedPoints, other: &PublishedPoints, is_log: bool) -> f64
     distances.map(f64::abs).fold(0.0, f64::max)
 }
 
-/// Returns the outcomes of the undistorted runs, of the visible distortions and of the smaller ones.
-fn trials(pools: &[Pool<'_>]) -> [Vec<Outcome>; 3] {
+/// The outcomes of one figure's trials.
+#[derive(Default)]
+struct Trials {
+    undistorted: Vec<Outcome>,
+    /// Those with a visible distortion of all curves.
+    all: Vec<Outcome>,
+    /// Those with a visible distortion of one curve, by its id.
+    single: BTreeMap<String, Vec<Outcome>>,
+    /// Those with a smaller distortion of one curve.
+    smaller: Vec<Outcome>,
+}
+
+fn trials(pools: &[Pool<'_>]) -> Trials {
     let mut rng = ChaCha8Rng::seed_from_u64(0);
-    let [mut right, mut visible, mut smaller] = [const { Vec::new() }; 3];
+    let mut trials = Trials::default();
     for player in (0..POOL).flat_map(|player| [player; DRAWS]) {
         let mut others: Vec<usize> = (0..POOL).filter(|run| *run != player).collect();
         others.shuffle(&mut rng);
@@ -105,26 +118,30 @@ fn trials(pools: &[Pool<'_>]) -> [Vec<Outcome>; 3] {
         let played: Vec<_> = pools.iter().map(|it| it.played(player, [1.0; 2])).collect();
         let curves = pools.iter().zip(&played);
         let figure: Vec<Curve> = curves.map(|(pool, it)| pool.beside(it, &others)).collect();
-        right.push(judge(&figure).outcome);
+        trials.undistorted.push(judge(&figure).outcome);
 
-        for (index, pool) in pools.iter().enumerate() {
-            for factors in FACTORS.into_iter().flat_map(|it| [[it, 1.0], [1.0, it]]) {
+        for factors in FACTORS.into_iter().flat_map(|it| [[it, 1.0], [1.0, it]]) {
+            let (mut all, mut is_visible) = (Vec::new(), false);
+            for (index, pool) in pools.iter().enumerate() {
                 let distorted = pool.played(player, factors);
                 let is_log = pool.declared.data.picture_scales().y_log;
                 let size = distance(&distorted, &played[index], is_log) / figure[index].height();
 
-                let mut figure = figure.clone();
-                figure[index] = pool.beside(&distorted, &others);
+                let mut single = figure.clone();
+                single[index] = pool.beside(&distorted, &others);
                 let outcomes = if size > VISIBLE {
-                    &mut visible
+                    trials.single.entry(pool.declared.id.clone()).or_default()
                 } else {
-                    &mut smaller
+                    &mut trials.smaller
                 };
-                outcomes.push(judge(&figure).outcome);
+                outcomes.push(judge(&single).outcome);
+                all.push(single.swap_remove(index));
+                is_visible |= size > VISIBLE;
             }
+            trials.all.extend(is_visible.then(|| judge(&all).outcome));
         }
     }
-    [right, visible, smaller]
+    trials
 }
 
 /// Formats the fraction of trials with one of these outcomes.
@@ -147,9 +164,9 @@ fn main() -> Result<(), Box<dyn Error>> {
     let project = Project::discover(Config::new(&papers, harness_cli::facts!()))?;
 
     println!(
-        "| Figure | False alarms | Inconclusive | Not tested | A visible distortion matches | A smaller one matches |"
+        "| Figure | False alarms | Inconclusive | Not tested | All curves distorted | One curve distorted | One curve slightly distorted |"
     );
-    println!("| :-- | --: | --: | --: | --: | --: |");
+    println!("| :-- | --: | --: | --: | --: | --: | --: |");
     for (slug, experiment, source) in FIGURES {
         let mut request = RunRequest::new(&format!("{slug}/{experiment}"), Size::Paper);
         request.replicates = Some(POOL as u32);
@@ -167,13 +184,19 @@ fn main() -> Result<(), Box<dyn Error>> {
             let series = series.collect();
             Pool { declared, series }
         });
-        let [right, visible, smaller] = trials(&pools.collect::<Vec<_>>());
+        let trials = trials(&pools.collect::<Vec<_>>());
+        let matches = |outcomes: &[Outcome]| rate(outcomes, &[Outcome::Matched]);
+        let single = trials.single.iter();
+        let single: Vec<String> = single
+            .map(|(id, it)| format!("`{id}`: {}", matches(it)))
+            .collect();
         let rates = [
-            rate(&right, &[Outcome::Close, Outcome::Missed]),
-            rate(&right, &[Outcome::Inconclusive]),
-            rate(&right, &[Outcome::Untested]),
-            rate(&visible, &[Outcome::Matched]),
-            rate(&smaller, &[Outcome::Matched]),
+            rate(&trials.undistorted, &[Outcome::Close, Outcome::Missed]),
+            rate(&trials.undistorted, &[Outcome::Inconclusive]),
+            rate(&trials.undistorted, &[Outcome::Untested]),
+            matches(&trials.all),
+            single.join("<br>"),
+            matches(&trials.smaller),
         ];
         println!("| {slug}, {source} | {} |", rates.join(" | "));
     }

@@ -255,3 +255,23 @@ fn the_latex_export_starts_with_the_figure_and_lists_few_points() {
     );
     assert_says(&read(&folder, "latex/tables/figures.tex"), "2**3 and 2**4");
 }
+
+#[test]
+#[ignore = "needs Python"]
+fn wide_error_bars_and_diverged_runs_are_named() {
+    let wide = draft(&[("\"2 %\"", "\"3x\"")], POINTS);
+    assert_says(
+        &wide.succeed(&["run"]),
+        "The reading errors and error bars alone are too large",
+    );
+
+    let folder = draft(&[("replicates = 1", "replicates = 5")], POINTS);
+    let divergence = "    if cell.replicate == 0:\n        return 'diverged', 1\n    for step";
+    folder.write(
+        "experiment.py",
+        &EXPERIMENT.replace("    for step", divergence),
+    );
+    let said = folder.succeed(&["run"]);
+    assert_says(&said, "Figure 2, and it matched.");
+    assert_says(&said, "The band omits up to 1 of our 5 runs");
+}

@@ -20,7 +20,7 @@ const SLACK: f64 = 0.01;
 /// The largest gap of a close figure, as a fraction of the height.
 const CLOSE: f64 = 0.03;
 /// The largest median width of a conclusive band, as a fraction of the height.
-const WIDE: f64 = 0.25;
+pub const WIDE: f64 = 0.25;
 /// The smallest height: a difference of natural logarithms, or a fraction of the largest value.
 const MIN_HEIGHT: f64 = 0.1;
 /// The reading error in x, as a fraction of the published range.
@@ -295,6 +295,8 @@ pub struct Comparison {
     pub band: [f64; 2],
     /// The width of the band, over the height.
     pub width: f64,
+    /// The part of that width which the scatter of our runs causes.
+    pub scatter: f64,
     /// The point's distance from our mean, over the height.
     pub difference: f64,
     /// The point's distance outside the band, over the height. It is infinite if most runs diverged.
@@ -379,7 +381,8 @@ impl Curve {
         let compare = |(point, ours): (&PublishedPoint, &Ours)| {
             let y = scaled(point.y, is_log);
             let misread = scaled(point.y + self.error_of(point), is_log) - y;
-            let half = noise(ours) + misread + SLACK * height;
+            let scatter = noise(ours);
+            let half = scatter + misread + SLACK * height;
             let [low, high] = [ours.stretch[0] - half, ours.stretch[1] + half];
             let band = [ours.mean + low, ours.mean + high];
 
@@ -390,6 +393,7 @@ impl Curve {
                 ours: unscaled(ours.mean, is_log),
                 band: band.map(|end| unscaled(end, is_log)),
                 width: (high - low) / height,
+                scatter: 2.0 * scatter / height,
                 difference: (y - ours.mean).abs() / height,
                 gap: gap(ours, outside, is_between_bands),
             }

@@ -96,7 +96,7 @@ fn row(figure: &Figure, point: &ComparedPoint<'_>) -> Option<FigureRow> {
 
 fn caption(curve: &RepeatedCurve<'_>) -> String {
     let declared = curve.cells.curve;
-    let runs = match curve.points.iter().map(|it| it.ours.finite).max() {
+    let runs = match curve.points.iter().map(|it| it.ours.runs).max() {
         Some(runs @ 2..) => format!("the means of our {runs} runs"),
         _ => "our run".to_owned(),
     };

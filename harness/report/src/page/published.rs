@@ -69,7 +69,9 @@ fn worst_rows(results: &Results<'_>, figure: &RepeatedFigure<'_>) -> Value {
             .band
             .map(|end| significant(end, point.digits()));
         let (ours, gap) = match point.comparison.gap {
-            Ok(gap) if gap.is_infinite() => ("diverged".to_owned(), "–".to_owned()),
+            Ok(gap) if gap.is_infinite() => {
+                ("diverged or off the scale".to_owned(), "–".to_owned())
+            }
             Ok(gap) if gap > 0.0 => (format!("{ours} [{low}, {high}]"), percent(gap)),
             _ => (format!("{ours} [{low}, {high}]"), "no".to_owned()),
         };

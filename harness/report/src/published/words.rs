@@ -4,7 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use harness_core::manifest::{FigureX, PublishedCurve, Tolerance};
 use harness_core::published::hints::Hint;
-use harness_core::published::rule::{MIN_RUNS, Untested};
+use harness_core::published::rule::{MIN_RUNS, Untested, WIDE};
+use harness_core::statistics::median;
 use harness_core::{Size, grid};
 
 use super::{Agreement, ComparedPoint, RepeatedCurve, RepeatedFigure};
@@ -28,6 +29,10 @@ impl RepeatedFigure<'_> {
             ""
         };
         format!("{}{version}", self.agreement.name())
+    }
+
+    const fn has_matched(&self) -> bool {
+        matches!(self.agreement, Agreement::Matched | Agreement::Fitted)
     }
 
     /// Returns a sentence for each setting that was inferred or fitted.
@@ -80,10 +85,10 @@ impl Results<'_> {
         }
     }
 
-    /// Returns a paragraph for each repeated figure that did not match in this run, with its cause or remedy.
+    /// Returns a paragraph for each repeated figure that did not match in this run, or whose band omits runs.
     pub fn explain_figures(&self) -> Vec<String> {
         let mut figures = self.repeated_figures();
-        figures.retain(|it| !matches!(it.agreement, Agreement::Matched | Agreement::Fitted));
+        figures.retain(|it| !it.has_matched() || describe_omitted_runs(it).is_some());
         let paragraphs = figures.iter().filter(|_| !self.has_full_size());
         paragraphs
             .map(|it| format!("{}: {}", it.source, self.explain_figure(it)))
@@ -128,9 +133,14 @@ impl Results<'_> {
                 .to_owned();
         }
         let mut sentences = Vec::from_iter(self.describe_worst_point(figure));
-        let has_matched = matches!(figure.agreement, Agreement::Matched | Agreement::Fitted);
+        let has_matched = figure.has_matched();
         for curve in &figure.curves {
-            sentences.extend(curve.hints.iter().map(|hint| describe_hint(curve, *hint)));
+            sentences.extend(
+                curve
+                    .hints
+                    .iter()
+                    .map(|hint| describe_hint(figure, curve, *hint)),
+            );
             let declared = curve.cells.curve;
             if let Some(words) = &declared.reading_error
                 && declared.reading_tolerance().is_none()
@@ -142,12 +152,12 @@ impl Results<'_> {
             }
         }
 
-        let is_reduced = self.is_reduced(figure);
-        sentences.extend(self.describe_untested(figure, !is_reduced));
+        sentences.extend(describe_omitted_runs(figure));
+        sentences.extend(self.describe_untested(figure));
         if figure.agreement == Agreement::Inconclusive {
-            sentences.push(describe_width(figure, !is_reduced));
+            sentences.push(describe_width(figure));
         }
-        if is_reduced && !has_matched {
+        if !has_matched && self.is_reduced(figure) {
             sentences
                 .push("This run is smaller than the full size, so try `--size full`.".to_owned());
         }
@@ -219,8 +229,8 @@ impl Results<'_> {
         format!("{name} {}", list(numbers))
     }
 
-    /// Counts a figure's untested points and, with `has_advice`, says what would test them.
-    fn describe_untested(&self, figure: &RepeatedFigure<'_>, has_advice: bool) -> Vec<String> {
+    /// Counts a figure's untested points, and says what would test them.
+    fn describe_untested(&self, figure: &RepeatedFigure<'_>) -> Vec<String> {
         let mut sentences = Vec::new();
         let mut count = 0;
         for curve in &figure.curves {
@@ -231,7 +241,7 @@ impl Results<'_> {
                     count += 1;
                 }
             }
-            for (reason, points) in by_reason.into_iter().filter(|_| has_advice) {
+            for (reason, points) in by_reason {
                 let advice = self.advise(curve, reason, &points);
                 sentences.extend(Some(advice).filter(|it| !sentences.contains(it)));
             }
@@ -285,16 +295,24 @@ impl Results<'_> {
             Untested::Beyond if is_over_steps && positions == [0.0] => {
                 "Add `from-zero = true` to `record`, and record step 0.".to_owned()
             }
-            Untested::Beyond => format!("Extend the runs to {places}."),
+            Untested::Beyond | Untested::Interpolated
+                if matches!(declared.data.x, FigureX::Axis(_)) =>
+            {
+                format!("Run the experiment at {places}.")
+            }
+            Untested::Beyond
+                if points
+                    .iter()
+                    .any(|it| it.published.x > it.ours.neighbour_x[1]) =>
+            {
+                format!("Extend the runs to {places}.")
+            }
             Untested::Interpolated if is_over_steps && points.iter().all(are_steps_adjacent) => {
                 format!(
                     "Our curve is too steep at {places}, between two consecutive steps, so check that the paper's x counts steps."
                 )
             }
-            Untested::Interpolated if matches!(declared.data.x, FigureX::Axis(_)) => {
-                format!("Run the experiment at {places}.")
-            }
-            Untested::Interpolated => format!("Record our curve at {places}."),
+            Untested::Beyond | Untested::Interpolated => format!("Record our curve at {places}."),
         }
     }
 
@@ -304,9 +322,13 @@ impl Results<'_> {
         self.size < Size::Paper
             && sources.any(|source| {
                 let spec = source.experiment;
-                let [own, full] = [self.size, Size::Paper]
-                    .map(|size| (grid::points(spec, size), *spec.replicates.at(size)));
-                own != full || spec.waits_for(self.size).is_some()
+                let has_fewer_runs =
+                    spec.replicates.at(self.size) < spec.replicates.at(Size::Paper);
+                let waits =
+                    spec.waits_for(self.size).is_some() && spec.waits_for(Size::Paper).is_none();
+                has_fewer_runs
+                    || waits
+                    || grid::points(spec, self.size) != grid::points(spec, Size::Paper)
             })
     }
 }
@@ -328,8 +350,12 @@ impl ComparedPoint<'_> {
     }
 }
 
-fn describe_hint(curve: &RepeatedCurve<'_>, hint: Hint) -> String {
+fn describe_hint(figure: &RepeatedFigure<'_>, curve: &RepeatedCurve<'_>, hint: Hint) -> String {
     let metric = curve.cells.sources.first().map_or("", |it| it.metric);
+    let subject = match figure.curves.len() {
+        1 => format!("Our `{metric}`"),
+        _ => format!("In curve `{}`, our `{metric}`", curve.cells.curve.id),
+    };
     match hint {
         Hint::Factor(factor) => {
             let (size, direction) = if factor > 1.0 {
@@ -338,30 +364,42 @@ fn describe_hint(curve: &RepeatedCurve<'_>, hint: Hint) -> String {
                 (factor.recip(), "lower")
             };
             format!(
-                "Our `{metric}` is {direction} by a nearly constant factor of {}, so the paper may scale it differently.",
+                "{subject} is {direction} by a nearly constant factor of {}, so the paper may scale it differently.",
                 significant(size, 3)
             )
         }
         Hint::Shift(steps) => format!(
-            "Our `{metric}` would fit after a shift of x by 1, so the paper may start counting {} than we do.",
+            "{subject} would fit after a shift of x by 1, so the paper may start counting {} than we do.",
             if steps > 0.0 { "higher" } else { "lower" }
         ),
     }
 }
 
-/// Says how wide the band of an inconclusive figure is and, with `has_advice`, whether more runs would help.
-fn describe_width(figure: &RepeatedFigure<'_>, has_advice: bool) -> String {
-    let random = figure.points().filter(|(_, it)| !it.ours.is_deterministic);
-    let advice = match random.map(|(_, it)| it.ours.runs).min() {
-        _ if !has_advice => String::new(),
-        Some(..ENOUGH_RUNS) => format!(" We recommend `replicates = {ENOUGH_RUNS}`."),
-        Some(_) => {
-            " Single runs scatter too much to tell, and more of them would not help.".to_owned()
-        }
-        None => " The reading errors are too large to tell.".to_owned(),
+/// Says how wide the band of an inconclusive figure is, and why.
+fn describe_width(figure: &RepeatedFigure<'_>) -> String {
+    let points = || figure.points().map(|(_, point)| point);
+    let rest = points().map(|it| it.comparison.width - it.comparison.scatter);
+    let random = points().filter(|it| !it.ours.is_deterministic);
+    let cause = if median(&rest.collect::<Vec<_>>()) > WIDE {
+        "The reading errors and error bars alone are too large to tell.".to_owned()
+    } else if random.map(|it| it.ours.runs).any(|runs| runs < ENOUGH_RUNS) {
+        format!("We recommend `replicates = {ENOUGH_RUNS}`.")
+    } else {
+        "Single runs scatter too much to tell.".to_owned()
     };
     let width = percent(figure.width);
-    format!("Our band typically covers {width} of the figure's height.{advice}")
+    format!("Our band typically covers {width} of the figure's height. {cause}")
+}
+
+/// Says how many runs the band omits, if a minority has no finite value at some point.
+fn describe_omitted_runs(figure: &RepeatedFigure<'_>) -> Option<String> {
+    let tested = figure.points().map(|(_, point)| point);
+    let tested = tested.filter(|it| it.comparison.gap.is_ok_and(f64::is_finite));
+    let counts = tested.map(|it| (it.ours.runs - it.ours.finite, it.ours.runs));
+    let (omitted, runs) = counts.max().filter(|(omitted, _)| *omitted > 0)?;
+    Some(format!(
+        "The band omits up to {omitted} of our {runs} runs, which diverged or left the scale."
+    ))
 }
 
 /// Formats a fraction as a percentage with two digits.

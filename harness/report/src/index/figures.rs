@@ -3,11 +3,11 @@
 use harness_formats::escape::anchor;
 use minijinja::{Value, context};
 
-use crate::published::{Agreement, RepeatedFigure, count_agreements, noun};
+use crate::published::{Agreement, RepeatedFigure, noun};
 use crate::results::Results;
 use crate::templates::{escape_link_text, escape_markdown};
 
-/// The sections of the present rule, with their meanings. Misses come first, so that they are as easy to find as matches.
+/// The sections of the page, with their meanings. Misses come first, so that they are as easy to find as matches.
 const SECTIONS: [(&[Agreement], &str, &str); 5] = [
     (
         &[Agreement::Missed],
@@ -51,24 +51,19 @@ pub(super) fn figures_view(papers: &[&Results<'_>]) -> Value {
     };
 
     let sections = SECTIONS.iter().map(|(results, heading, meaning)| {
-        context! { heading => *heading, meaning => *meaning, figures => Value::from(views(results, false)) }
-    });
-    let earlier: Value = SECTIONS
-        .iter()
-        .flat_map(|(results, ..)| views(results, true))
-        .collect();
-    let earlier = earlier.is_true().then(|| {
+        let [present, earlier] = [false, true].map(|is_earlier| views(results, is_earlier));
         context! {
-            heading => "Judged by an earlier version",
-            meaning => "Version 0.16 tested chosen points against a chosen tolerance. These figures have not run since.",
-            figures => earlier.clone(),
+            heading => *heading,
+            meaning => *meaning,
+            earlier => earlier.len(),
+            figures => Value::from([present, earlier].concat()),
         }
     });
     context! {
         count => figures.len(),
         noun => noun(&figures),
-        results => count_agreements(&figures, |_| String::new()),
-        groups => sections.chain(earlier).collect::<Value>(),
+        earlier => figures.iter().filter(|it| it.is_earlier).count(),
+        groups => sections.collect::<Value>(),
     }
 }
 

@@ -24,7 +24,7 @@ fn dot(a: Weights, b: Weights) -> f64 {
     a[0] * b[0] + a[1] * b[1]
 }
 
-/// Returns the largest eigenvalue of XᵀX.
+/// Returns the square of the samples' largest singular value.
 fn sigma_squared() -> f64 {
     let entry = |i: usize, j: usize| SAMPLES.iter().map(|x| x[i] * x[j]).sum::<f64>();
     let (a, b, d) = (entry(0, 0), entry(0, 1), entry(1, 1));

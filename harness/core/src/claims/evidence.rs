@@ -2,7 +2,6 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::failures::RecordedFailure;
 use super::finding::{Finding, Verdict};
 use crate::model::HeldOutRun;
 
@@ -72,6 +71,30 @@ pub struct EarlierFailure {
     pub seed: Option<u64>,
     /// Whether the test has changed since. If not, either the code was corrected or the failed test is misread.
     pub is_changed: bool,
+}
+
+/// A test that did not pass at full size, now or under an earlier manifest.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct RecordedFailure {
+    /// The id of the claim that has the test now, or else of the one that last had it.
+    pub claim: String,
+    /// The id under which it was last recorded.
+    pub recorded_claim: String,
+    /// The test's name in that claim; `None` if the manifest no longer has the test as it was.
+    pub test: Option<String>,
+    /// The way in which it did not pass.
+    pub kind: FailureKind,
+}
+
+/// The way in which a test did not pass.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum FailureKind {
+    /// It failed in the full-size report or in a confirmation.
+    Measured,
+    /// The manifest said that its claim had failed, in `revised` or `reclassified`.
+    Declared,
+    /// It passed in the full-size report, but was inconclusive in the confirmation with this root seed.
+    Unconfirmed(u64),
 }
 
 /// A former main claim, as of its last full-size report.

@@ -2,32 +2,8 @@
 
 use std::collections::BTreeSet;
 
-use super::evidence::Confirmation;
+use super::evidence::{Confirmation, FailureKind, RecordedFailure};
 use crate::model::{Claim, Kind, Manifest};
-
-/// A test that did not pass at full size, now or under an earlier manifest.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct RecordedFailure {
-    /// The id of the claim that has the test now, or else of the one that last had it.
-    pub claim: String,
-    /// The id under which it was last recorded.
-    pub recorded_claim: String,
-    /// The test's name in that claim; `None` if the manifest no longer has the test as it was.
-    pub test: Option<String>,
-    /// The way in which it did not pass.
-    pub kind: FailureKind,
-}
-
-/// The way in which a test did not pass.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum FailureKind {
-    /// It failed in the full-size report or in a confirmation.
-    Measured,
-    /// The manifest said that its claim had failed, in `revised` or `reclassified`.
-    Declared,
-    /// It passed in the full-size report, but was inconclusive in the confirmation with this root seed.
-    Unconfirmed(u64),
-}
 
 impl RecordedFailure {
     /// Returns whether the answer takes account of it without the record: the manifest still declares it, or the same

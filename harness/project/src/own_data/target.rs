@@ -10,7 +10,7 @@ use harness_scheduler::Datasets;
 
 use super::{DataArgument, holds_features};
 use crate::error::usage_error;
-use crate::request::ParsedRequest;
+use crate::request::{ParsedRequest, command};
 use crate::workspace::{LoadedPaper, Project};
 
 /// The axis by which the Python benchmark names its data.
@@ -109,7 +109,11 @@ fn command_with_file(
     options
         .set
         .push(format!("{DATA_AXIS}={}", values.join(",")));
-    Some(project.command(selected.paper.slug, &options))
+    Some(command(
+        project,
+        selected.paper.slug,
+        &ParsedRequest::new(options),
+    ))
 }
 
 /// Returns the dataset of a paper's `[own-data]`, or else those that its selected experiments read.

@@ -5,6 +5,7 @@
 
 pub(crate) mod axis_options;
 mod change;
+mod command;
 pub(crate) mod extension;
 mod loading;
 mod parsed;
@@ -16,6 +17,7 @@ use anyhow::Result;
 use harness_core::Size;
 
 pub(crate) use self::change::VariantChange;
+pub(crate) use self::command::command;
 use self::extension::Extension;
 pub use self::parsed::ParsedRequest;
 pub(crate) use self::parsed::RunKind;

@@ -22,7 +22,7 @@ use crate::publish::changes::{Baseline, Changes};
 use crate::publish::full_size::quote_full_size;
 use crate::records::evidence::confirmation;
 use crate::records::{manifest_copy, timings};
-use crate::request::RunKind;
+use crate::request::{self, RunKind};
 use crate::selection::{Selected, Selection};
 use crate::staleness::recording::record_smoke_results;
 use crate::staleness::smoke::SmokeDigests;
@@ -205,7 +205,7 @@ impl FinishedRun<'_> {
             schema: 2,
             paper: slug.to_owned(),
             size: request.size.name().to_owned(),
-            command: variant::command(project, slug, request),
+            command: request::command(project, slug, request),
             revision: self.revision.clone(),
             dirty: self.is_dirty,
             source_digest: project.source_digest(slug),

@@ -14,7 +14,7 @@ use harness_scheduler::Plan;
 use crate::error::usage_error;
 use crate::records::evidence;
 use crate::records::inputs::Inputs;
-use crate::request::{ParsedRequest, RunKind};
+use crate::request::{self, ParsedRequest, RunKind};
 use crate::selection::Selected;
 use crate::selection::Selection;
 use crate::variant;
@@ -172,7 +172,7 @@ impl<'a> Destination<'a> {
 
         for slug in &self.slugs {
             if let Ok(Provenance { command, .. }) = Provenance::read(&self.tables_folder(slug))
-                && command != variant::command(self.project, slug, self.request)
+                && command != request::command(self.project, slug, self.request)
                 && self.folder.join(slug).is_dir()
             {
                 self.project.warn(&format!(

@@ -16,7 +16,7 @@ use crate::records::committed::committed_folder;
 use crate::records::inputs::{Inputs, with_digest};
 use crate::records::latest;
 use crate::records::timings::ignore_times;
-use crate::request::ParsedRequest;
+use crate::request::{self, ParsedRequest};
 use crate::selection::named;
 use crate::selection::refusal;
 use crate::selection::{Selected, select};
@@ -149,7 +149,7 @@ pub(crate) fn warn_of_variant(
     // A recorded request names the cache's copies of the user's files, but the provenance has the typed command.
     let command = match Provenance::read(&variant::tables_folder(project, request).join(slug)) {
         Ok(provenance) => provenance.command,
-        Err(_) => variant::command(project, slug, request),
+        Err(_) => request::command(project, slug, request),
     };
     project.warn(&format!(
         "{name} is an earlier run, and may be outdated: {}; `{command}` renews it",

@@ -24,7 +24,7 @@ pub(crate) use change::ManifestChange;
 pub(crate) use description::mark_as_variant;
 pub(crate) use editor::{apply_changes, check_experiment};
 pub(crate) use record::{
-    PREFIX, SEPARATOR, VariantRecord, command, folders, published_command, recorded, reports,
+    PREFIX, SEPARATOR, VariantRecord, folders, published_command, recorded, reports,
 };
 pub use record::{record, tables_folder};
 pub(crate) use sweep::{printed_sweeps, sweep};

@@ -10,38 +10,15 @@ use std::path::{Path, PathBuf};
 use std::time::SystemTime;
 
 use anyhow::{Context as _, Result};
-use harness_core::shell::quoted;
 use harness_core::{Size, user_file};
 use harness_report::write_atomically;
 use kit_files::axis::path_of;
 use serde_json::{Value, json};
 
 use crate::own_data;
-use crate::request::{ParsedRequest, RunRequest, VariantChange};
+use crate::request::{ParsedRequest, RunRequest, command};
 use crate::workspace::layout::VARIANTS;
 use crate::workspace::{Project, typed_paths};
-
-/// Returns the command that repeats a request for one paper.
-pub(crate) fn command(project: &Project, slug: &str, request: &ParsedRequest) -> String {
-    if let Some(command) = request.own_command() {
-        return command.to_owned();
-    }
-
-    let size = request.size.word();
-    let mut target = slug.to_owned();
-    let mut flags = Vec::new();
-    for change in request.changes() {
-        match change {
-            VariantChange::Experiment(name) => target = format!("{slug}/{name}"),
-            other => flags.extend(other.words()),
-        }
-    }
-
-    let command = format!("{} run {target} --size {size}", project.call());
-    flags.iter().fold(command, |command, word| {
-        format!("{command} {}", quoted(word))
-    })
-}
 
 /// Returns the [`command`] for a page or an export, which must name no folder of this machine.
 pub(crate) fn published_command(project: &Project, slug: &str, request: &ParsedRequest) -> String {

@@ -22,12 +22,12 @@ use crate::records::inputs::Inputs;
 use crate::records::latest;
 use crate::records::manifest_copy;
 use crate::records::timings;
-use crate::request::ParsedRequest;
+use crate::request::{ParsedRequest, command};
 use crate::selection::named::has_reported_cells;
 use crate::selection::{Selected, select, select_among};
 use crate::staleness::cache::stored_in;
 use crate::staleness::warnings::warn_of_variant;
-use crate::variant::{self, PREFIX, SEPARATOR, VariantRecord, command, tables_folder};
+use crate::variant::{self, PREFIX, SEPARATOR, VariantRecord, tables_folder};
 use crate::workspace::{LoadedPaper, Project};
 
 /// The results of one paper in a variant.

@@ -98,7 +98,11 @@ fn an_oversized_grid_is_refused_before_it_is_built() {
 #[test]
 fn a_typo_in_a_manifest_names_file_line_and_key() {
     let world = World::new();
-    world.edit_manifest(SLUG, "\nquestion =", "\nqestion =");
+    world.edit_manifest(
+        SLUG,
+        "question = \"What happens far",
+        "qestion = \"What happens far",
+    );
     let errors = world.fail(2, &["check"]);
     assert!(
         errors.contains("papers/sgd-max-margin/manifest/experiments.toml:"),

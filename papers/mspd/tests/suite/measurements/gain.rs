@@ -258,7 +258,7 @@ fn another_radius_has_its_own_minimum() {
 fn a_budget_without_a_complete_iteration_gives_no_error() {
     let run = run(
         "real-data graph=path nodes=6 table=breast-cancer split=by-class \
-                   method=step-first-descent delay=50 descent-steps=2",
+                   method=chebyshev-descent delay=50 descent-steps=2",
     );
     assert_eq!(run.outcome, Outcome::OutOfBudget { step: 0 });
 }

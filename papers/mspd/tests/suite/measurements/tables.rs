@@ -98,8 +98,8 @@ fn partitions_are_shuffled_and_only_one_is_sorted_by_class() {
     }
 }
 
-const CELL: &str = "real-data graph=path nodes=3 table=breast-cancer split=random \
-                    method=searched-journal delay=2 descent-steps=3";
+const CELL: &str = "gain graph=path nodes=3 table=breast-cancer split=random trials=54 \
+                    method=one-step options=best delay=1 descent-steps=1";
 
 #[test]
 fn the_minimum_is_that_of_the_rows_and_the_ball_in_use() {

@@ -307,10 +307,32 @@ fn select_recorded(
     selection
         .papers
         .retain(|selected| selected.paper.slug == slug);
-    keep_measured_controls(&mut selection.papers.first_mut()?.manifest, report);
+    let selected = selection.papers.first_mut()?;
+    keep_measured_experiments(selected, report);
+    keep_measured_controls(&mut selected.manifest, report);
     selection.take_cells();
     selection.refill_cells(&request);
     Some((selection.papers.pop()?, selection.root_seed))
+}
+
+/// Drops the experiments that the run left out, if their code is gone. Only that code could tell which cells read the
+/// user's data.
+fn keep_measured_experiments(selected: &mut Selected, report: &Report) {
+    let mut specs = selected.manifest.experiments.clone();
+    specs.retain(|spec| {
+        selected.paper.runner(&spec.runs).is_none()
+            && selected.manifest.worker.is_none()
+            && selected
+                .cells
+                .iter()
+                .any(|cell| *cell.experiment == spec.name)
+            && report.cells.iter().all(|row| row.experiment != spec.name)
+    });
+    if !specs.is_empty() {
+        restrict(&mut selected.manifest, |name| {
+            specs.iter().all(|it| it.name != name)
+        });
+    }
 }
 
 /// Drops the controls that the run left out, because the code of that time rejected them on its grid.

@@ -11,7 +11,7 @@ const ADD_COLUMNS: &str = "if each series has its own columns, add their axis to
                            `columns = \"method\"`";
 const REMARK: &str = "start a title or a remark with `#`";
 
-/// What the manifest says about a file.
+/// The layout of a file of points, as the manifest declares it.
 pub(super) struct Expected<'a> {
     /// The axis whose values head the columns, if each series has its own.
     pub(super) wide: Option<&'a str>,

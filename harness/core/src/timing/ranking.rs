@@ -10,7 +10,7 @@ use crate::statistics::{median, median_interval, median_is_bounded};
 
 const LEVEL: f64 = 0.95;
 
-/// What a timed experiment is ranked by, and which of its settings compete.
+/// The ranking criterion of a timed experiment, and the settings that compete.
 #[derive(Clone, Debug)]
 pub struct Ranking {
     /// The experiment's first target in seconds.

@@ -1,4 +1,4 @@
-//! What is watched for a program. It grows with the requests of the hook, which waits for each answer.
+//! The set of watched paths of a program. It grows with the hook's requests, and the hook waits for each answer.
 //!
 //! | Request | The program | The answer |
 //! |---|---|---|

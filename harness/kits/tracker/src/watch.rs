@@ -84,7 +84,7 @@ impl Watch {
     /// Starts to watch a region, which includes the earlier one.
     pub fn cover(&mut self, region: &Region) {
         let mut queue = lock(&self.queue);
-        // What has happened beside a watched file until now does not count.
+        // Earlier events beside a watched file do not count.
         queue.poll();
         queue.events.retain(|(descriptor, name), _| {
             let folder = self.folders.get(descriptor);

@@ -41,7 +41,7 @@ pub struct SweepTable {
     times: Vec<String>,
     /// The metrics that are the costs of targets.
     targets: Vec<String>,
-    /// What its rows can be ranked by.
+    /// The ranking criterion of its rows.
     pub(super) ranking: Option<Ranking>,
     /// Whether it is the table that [`Self::ranked`] returns.
     pub(super) is_ranked: bool,

@@ -19,7 +19,7 @@ const OVERWRITTEN: &str = ".overwritten";
 const PARTIAL: &str = ".partial";
 const REPLACED: &str = ".replaced";
 
-/// What has become of a file that has a copy.
+/// The current state of a file that has a copy.
 pub(super) enum Fate {
     /// It still has its contents, perhaps followed by more.
     Intact,

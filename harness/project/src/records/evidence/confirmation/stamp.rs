@@ -12,7 +12,7 @@ use crate::records::digest::{claim_digest, numbers_digest, without_controls};
 /// The number of hexadecimal digits in each digest of a [`Stamp`].
 const DIGITS: usize = 16;
 
-/// What one claim's result confirms. Both digests also cover the names that the claim and its tests had at the time.
+/// The digests that identify a confirmed test. Both also cover the names that the claim and its tests had at the time.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Stamp {
     /// A digest of its cells, statistics and criteria.

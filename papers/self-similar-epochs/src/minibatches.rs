@@ -5,6 +5,7 @@ use serde::Deserialize;
 
 use crate::arrangements::{Example, microbatch};
 use crate::associations::{Associations, COLUMNS, ROWS};
+use crate::trainer::NEGATIVES;
 
 /// The largest number b of positive examples in a minibatch.
 pub const BATCH: usize = 64;
@@ -33,6 +34,8 @@ pub struct Minibatches<'a, R> {
     taken: usize,
     /// The number of examples drawn for each side.
     totals: [usize; 2],
+    /// The λ rows and λ columns that are the negative samples of all examples in `queue`.
+    negatives: [[u32; NEGATIVES]; 2],
 }
 
 impl<'a, R: Rng> Minibatches<'a, R> {
@@ -45,6 +48,7 @@ impl<'a, R: Rng> Minibatches<'a, R> {
             queue: Vec::new(),
             taken: 0,
             totals: [0; 2],
+            negatives: [[0; NEGATIVES]; 2],
         }
     }
 
@@ -56,6 +60,20 @@ impl<'a, R: Rng> Minibatches<'a, R> {
         let start = self.taken;
         self.taken = self.queue.len().min(start + BATCH);
         &self.queue[start..self.taken]
+    }
+
+    /// Returns the next minibatch with its negative samples. Algorithm 1 draws these once for a whole
+    /// microbatch, so the minibatches into which it is split share them.
+    pub fn draw_with_negatives(
+        &mut self,
+        rng: &mut impl Rng,
+    ) -> (&[Example], [[u32; NEGATIVES]; 2]) {
+        if self.taken == self.queue.len() {
+            let sides = self.associations.sides.each_ref();
+            self.negatives = sides.map(|side| std::array::from_fn(|_| side.by_sum.draw(rng)));
+        }
+        let negatives = self.negatives;
+        (self.draw(), negatives)
     }
 
     /// Draws microbatches with at least b examples in all, for the side that has had fewer.

@@ -11,7 +11,7 @@ use crate::embeddings::Embeddings;
 use crate::measures::{cosine_gap, precision};
 use crate::minibatches::Scheme;
 
-/// The quality at which we compare the examples with those of the published curves.
+/// The cosine gap at which we compare the arrangements' numbers of examples.
 const LEVEL: f64 = 0.75;
 
 #[derive(Debug, Deserialize)]
@@ -57,9 +57,6 @@ impl Experiment for Figure3 {
             }
         }
         cell.scalars(&[("peak", gap.peak()), ("gap-needed", gap.needed(LEVEL))])?;
-        if self.queries.is_some() {
-            cell.scalar("precision-needed", precision.needed(LEVEL))?;
-        }
         Ok(Outcome::Done)
     }
 }

@@ -54,9 +54,7 @@ impl Training<'_> {
             for (index, checkpoint) in checkpoints.iter().enumerate() {
                 cell.check_stop()?;
                 while examples < *checkpoint {
-                    let batch = minibatches.draw();
-                    let negatives =
-                        sides.map(|side| std::array::from_fn(|_| side.by_sum.draw(rng)));
+                    let (batch, negatives) = minibatches.draw_with_negatives(rng);
                     model.step(batch, &negatives, self.rate as f32);
                     examples += batch.len() as u64;
                 }

@@ -58,6 +58,7 @@ impl Experiment for Table1 {
         cell.scalars(&[
             ("peak", gap.arranged.peak()),
             ("baseline-peak", gap.independent.peak()),
+            ("precision-peak", precision.arranged.peak()),
         ])?;
         Ok(Outcome::Done)
     }

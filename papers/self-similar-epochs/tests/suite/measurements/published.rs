@@ -106,11 +106,7 @@ fn the_curves_and_savings_are_those_of_a_naive_trainer() {
         let (mut examples, mut gaps) = (0, vec![0.0]);
         for &checkpoint in &checkpoints {
             while examples < checkpoint {
-                let batch = minibatches.draw();
-                let negatives = data
-                    .sides
-                    .each_ref()
-                    .map(|side| std::array::from_fn(|_| side.by_sum.draw(rng)));
+                let (batch, negatives) = minibatches.draw_with_negatives(rng);
                 model = naive_step(&model, batch, &negatives, 0.06);
                 examples += batch.len() as u64;
             }
@@ -167,6 +163,28 @@ fn minibatches_balance_the_sides_and_have_the_frequencies_of_weighted_data() {
     let rng = &mut seeded_rng(2);
     let negatives = (0..10_000).filter(|_| data.sides[COLUMNS].by_sum.draw(rng) == 1);
     assert_frequency(negatives.count() as f64, 1e4, 0.6);
+}
+
+#[test]
+fn the_minibatches_of_a_microbatch_share_their_negatives() {
+    // All entries are equal, so every microbatch is a whole row or column.
+    let pairs = (0..150 * 150).map(|k| [k / 150, k % 150]).collect();
+    let data = Associations::new(pairs, [150; 2]);
+    for (scheme, lengths) in [
+        (Scheme::Coordinated, &[64, 64, 22][..]),
+        (Scheme::Independent, &[64][..]),
+    ] {
+        let mut minibatches = Minibatches::new(&data, scheme, seeded_rng(1));
+        let (rng, naive) = (&mut seeded_rng(2), &mut seeded_rng(2));
+        for _ in 0..3 {
+            let sides = data.sides.each_ref();
+            let expected = sides.map(|side| std::array::from_fn(|_| side.by_sum.draw(naive)));
+            for length in lengths {
+                let (batch, negatives) = minibatches.draw_with_negatives(rng);
+                assert_eq!((batch.len(), negatives), (*length, expected));
+            }
+        }
+    }
 }
 
 #[test]

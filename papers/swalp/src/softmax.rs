@@ -15,7 +15,7 @@ use harness_cell::Dataset;
 use harness_numerics::elementary::exp;
 use harness_numerics::kernels::{prefetch, widest_call};
 use harness_numerics::order::nan_first;
-use harness_numerics::random::uniform_below;
+use harness_numerics::random::shuffle;
 use kit_layers::lanes::{Buffer, LANES, Lanes, ZERO, total};
 use kit_vision::Images;
 use rand_chacha::ChaCha8Rng;
@@ -155,13 +155,33 @@ fn softmax_residuals(model: &[Lanes], x: &[Lanes], class: usize, out: &mut [f64]
     out[class] -= 1.0;
 }
 
-/// SGD from zero on single images, which are sampled with replacement, and the sum of its iterates.
+/// The training images, in a new random order in each epoch.
+#[derive(Debug)]
+struct Epochs {
+    images: Vec<usize>,
+    position: usize,
+    rng: ChaCha8Rng,
+}
+
+impl Epochs {
+    /// Returns the next image.
+    fn draw(&mut self) -> usize {
+        if self.position == 0 {
+            shuffle(&mut self.rng, &mut self.images);
+        }
+        let image = self.images[self.position];
+        self.position = (self.position + 1) % self.images.len();
+        image
+    }
+}
+
+/// SGD from zero on single images, and the sum of its iterates.
 #[derive(Debug)]
 pub(crate) struct Trainer<'a> {
     task: &'a Task<'a>,
     grid: Grid,
     rounding: Rounding,
-    order: ChaCha8Rng,
+    order: Epochs,
     next_image: usize,
     words: Words,
     /// The iterate.
@@ -176,15 +196,20 @@ impl<'a> Trainer<'a> {
         task: &'a Task<'a>,
         fractional_bits: u32,
         rounding: Rounding,
-        mut order: ChaCha8Rng,
+        order: ChaCha8Rng,
         mut rng: ChaCha8Rng,
     ) -> Self {
         let length = task.classes * task.row(0.0, 0.0).len();
+        let mut order = Epochs {
+            images: task.training.clone().collect(),
+            position: 0,
+            rng: order,
+        };
         Self {
             task,
             grid: Grid::word(1.0 / f64::from(1 << fractional_bits), fractional_bits + 2),
             rounding,
-            next_image: uniform_below(&mut order, task.training.end as u32) as usize,
+            next_image: order.draw(),
             order,
             words: Words::new(&mut rng),
             weights: Buffer::new(length),
@@ -252,7 +277,7 @@ impl<'a> Trainer<'a> {
 
         for _ in 0..steps {
             let class = task.load(self.next_image, &mut x);
-            self.next_image = uniform_below(&mut self.order, task.training.end as u32) as usize;
+            self.next_image = self.order.draw();
             prefetch(task.data.row(self.next_image));
             softmax_residuals(&self.weights, &x, class, &mut residuals);
 

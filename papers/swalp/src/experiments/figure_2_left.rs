@@ -1,7 +1,8 @@
 //! Figures 2 (left) and 4a: the distance from the solution of a linear regression.
 //!
 //! Appendix G gives the data and the loss, and Section 4.3 the number format. We inferred the start
-//! at zero and that there is no warm-up. The step size is not stated.
+//! at zero and that there is no warm-up. We fitted the step size, which is not stated, and the number
+//! of steps for each plotted iteration.
 
 use harness_cell::ranges::{BoundedInt, Positive};
 use harness_cell::{
@@ -56,6 +57,8 @@ pub(crate) struct Figure2Left {
     method: Method,
     dimension: BoundedInt<1, 1000>,
     step_size: Positive,
+    /// The number of single-sample steps for each plotted iteration, by default 1.
+    steps_per_iteration: Option<BoundedInt<1, 1000>>,
 }
 
 impl Experiment for Figure2Left {
@@ -85,10 +88,11 @@ impl Experiment for Figure2Left {
         let fractions = data.minimiser.iter().map(|w| (w / SPACING).fract().abs());
         let rounded = SPACING * SPACING * fractions.map(|p| p * (1.0 - p)).sum::<f64>();
 
+        let steps_per_iteration = self.steps_per_iteration.map_or(1, BoundedInt::get);
         let mut done = 0;
         for &step in cell.checkpoints() {
             cell.check_stop()?;
-            swalp.run(step - done);
+            swalp.run((step - done) * steps_per_iteration);
             done = step;
 
             let average = swalp.average().filter(|_| self.method.averages());

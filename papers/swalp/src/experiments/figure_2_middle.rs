@@ -40,6 +40,10 @@ impl Experiment for Figure2Middle {
         if self.method.averages() {
             done = cell.last_step() / 2;
             steps.retain(|step| *step >= done);
+            // The average improves fastest at first, so the figure has two earlier points.
+            steps.extend([done + done / 60, done + done / 30]);
+            steps.sort_unstable();
+            steps.dedup();
             trainer.run(done);
             trainer.start_averaging();
         }

@@ -11,16 +11,17 @@ use super::Method;
 use crate::rounding::Rounding;
 use crate::softmax::{Task, Trainer};
 
-/// The paper reports one iterate, whose error is noisy. We take the mean error of this many, which
-/// are spaced by a thousandth of the run and so cover its last epoch.
+/// The paper reports the last iterate, whose error is noisy. Our tests take the mean error of this
+/// many, which are spaced by a thousandth of the run and so cover its last epoch.
 const LAST_ITERATES: u64 = 20;
 
 type Steps = BoundedInt<100, 1_000_000_000>;
 
-/// The training error and the test error of both estimates.
+/// The training error and the test error of each estimate.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Errors {
-    iterate: [f64; 2],
+    late_iterates: [f64; 2],
+    last_iterate: [f64; 2],
     average: [f64; 2],
 }
 
@@ -47,7 +48,8 @@ fn train(
     let errors = |models| [&task.training, &task.test].map(|rows| task.error(models, rows.clone()));
     let average = [trainer.average()];
     Ok(Errors {
-        iterate: errors(&iterates[..]),
+        late_iterates: errors(&iterates[..]),
+        last_iterate: errors(&iterates[iterates.len() - 1..]),
         average: errors(&average),
     })
 }
@@ -109,13 +111,21 @@ impl Experiment for Table4 {
             return Ok(Outcome::Skipped { reason });
         }
 
-        let [training, test] = match self.method {
-            Method::Sgd => cell.shared::<Float>()?.iterate,
-            Method::Swa => cell.shared::<Float>()?.average,
-            Method::LpSgd => cell.shared::<FixedPoint>()?.iterate,
-            Method::Swalp => cell.shared::<FixedPoint>()?.average,
+        let errors = match self.method {
+            Method::Sgd | Method::Swa => *cell.shared::<Float>()?,
+            Method::LpSgd | Method::Swalp => *cell.shared::<FixedPoint>()?,
         };
-        cell.scalars(&[("training-error", training), ("test-error", test)])?;
+        let [late, last] = if self.method.averages() {
+            [errors.average; 2]
+        } else {
+            [errors.late_iterates, errors.last_iterate]
+        };
+        cell.scalars(&[
+            ("training-error", late[0]),
+            ("test-error", late[1]),
+            ("last-training-error", last[0]),
+            ("last-test-error", last[1]),
+        ])?;
         Ok(Outcome::Done)
     }
 }

@@ -2,7 +2,7 @@
 
 use harness_numerics::kernels::{axpy, dot, norm};
 use harness_numerics::normal::normal_vector;
-use harness_numerics::random::{standard_normal, uniform, uniform_below};
+use harness_numerics::random::{shuffle, standard_normal, uniform, uniform_below};
 use harness_testkit::Cells;
 use harness_testkit::conformance::dataset;
 use swalp::PAPER;
@@ -55,6 +55,10 @@ fn linear_regression_follows_appendix_g() {
             metrics.assert_at(50, "distance", distance);
             metrics.assert_at(50, "rounded-solution", rounded);
             metrics.assert_at(50, "against-rounded", distance / rounded);
+
+            let axes = format!("{axes} steps-per-iteration=5");
+            let metrics = cells.run("figure-2-left", &axes, &[3, 10]);
+            metrics.assert_at(10, "distance", distance);
         }
     }
 }
@@ -108,9 +112,13 @@ impl Softmax {
         let mut order = self.cells.stream("order");
         let mut rounder = Rounder::new(rounding, self.cells.stream("rounding"));
         let mut iterates = vec![vec![0.0; 10 * WIDTH]];
+        let mut images: Vec<usize> = (0..TRAINING).collect();
         for step in 0..steps {
+            if step % TRAINING == 0 {
+                shuffle(&mut order, &mut images);
+            }
             let mut w = iterates[step].clone();
-            let image = uniform_below(&mut order, TRAINING as u32) as usize;
+            let image = images[step % TRAINING];
             axpy(-0.01, &self.gradient(&w, image), &mut w);
             rounder.onto_grid(
                 &Grid {
@@ -167,11 +175,16 @@ fn table_4_has_the_errors_of_the_average_and_of_the_last_iterates() {
         let late: Vec<_> = iterates[101..].iter().map(|w| task.errors(w)).collect();
         let of_average = task.errors(&average(&iterates[24..]));
 
-        for (method, errors) in [(last, average(&late)), (averaged, of_average)] {
+        for (method, errors, at_end) in [
+            (last, &average(&late), &late[19]),
+            (averaged, &of_average, &of_average),
+        ] {
             let axes = format!("method={method} fractional-bits=3 steps=120");
             let metrics = task.cells.run("table-4", &axes, &[]);
             metrics.assert("training-error", errors[0]);
             metrics.assert("test-error", errors[1]);
+            metrics.assert("last-training-error", at_end[0]);
+            metrics.assert("last-test-error", at_end[1]);
         }
     }
 }

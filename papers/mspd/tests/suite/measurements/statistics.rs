@@ -1,8 +1,10 @@
 //! The custom statistics, on synthetic runs that do not follow their models exactly.
 
 use harness_cell::Axes;
+use harness_testkit::conformance::valid_manifest;
 use harness_testkit::near;
-use libm::{exp, log};
+use libm::{exp, log, pow};
+use mspd::PAPER;
 
 use super::maximum;
 use crate::statistic;
@@ -36,6 +38,72 @@ fn each_exponent_is_the_least_squares_slope_of_its_own_metrics() {
             slope(f64::INFINITY).is_nan(),
             "a run that missed its target must not be dropped"
         );
+    }
+}
+
+type Synthetic = (Axes, Vec<(&'static str, f64)>);
+
+/// Returns a run on the hard function with k pairs, for a path of nine nodes unless `gap` differs.
+fn hard_run(k: f64, gap: f64, costs: impl Fn(f64) -> [f64; 2]) -> Synthetic {
+    let min_steps = 3.0 * (4.0 * k + 3.0) * (2.0 * k + 1.0);
+    let min_rounds = 4.0 * (2.0 * k - 1.0);
+    let x = f64::sqrt(12.5 * min_steps);
+    let [steps, rounds] = costs(x);
+
+    let mut scalars = vec![("inverse-accuracy", x), ("gap", gap)];
+    let mut ratios = Vec::new();
+    for name in
+        "time-0 time-1 time-3 time-10 time-30 time-100 time-300 time-1000".split_whitespace()
+    {
+        let delay: f64 = name["time-".len()..].parse().expect("a number");
+        let time = steps + delay * rounds;
+        scalars.push((name, time));
+        ratios.push(time / min_steps.max(delay * min_rounds));
+    }
+    scalars.push(("time-over-floor", maximum(&ratios)));
+    (Axes::new(), scalars)
+}
+
+/// Returns whether a value meets the criterion of a test in the manifest.
+fn passes(claim: &str, test: &str, value: f64) -> bool {
+    let manifest = valid_manifest(&PAPER);
+    let tests = &manifest.claim(claim).expect("a claim").tests;
+    let test = tests.iter().find(|other| other.name == test);
+    test.expect("a test").criterion.holds(value)
+}
+
+#[test]
+fn nearly_quadratic_rounds_fail_only_against_the_optimal_rate() {
+    // The journal version takes about 1.38 X² steps, and 98 rounds at k = 1, where X = 28.
+    let runs = |power: f64| {
+        let costs = |x: f64| [1.38 * x * x, 98.0 * pow(x / 28.0, power)];
+        [1.0, 2.0, 3.0, 4.0].map(|k| hard_run(k, 0.03, costs))
+    };
+    let linear = statistic("rate-factor-in-inverse-accuracy", &runs(1.0));
+    let steep = statistic("rate-factor-in-inverse-accuracy", &runs(1.9));
+    near(&[linear, steep], &[0.0, 0.9], 0.02);
+    for test in ["journal, accuracy", "conference, accuracy"] {
+        assert!(passes("R1", test, linear) && !passes("R1", test, steep));
+    }
+
+    // Our lower bound itself grows almost as fast as these rounds.
+    let over_floor = statistic("floor-factor-in-inverse-accuracy", &runs(1.9));
+    assert!(passes("J3", "growth with the accuracy", over_floor));
+}
+
+#[test]
+fn a_network_that_slows_the_steps_or_costs_more_rounds_fails() {
+    for (steps, rounds, expected) in [(0.0, 0.5, 0.0), (0.5, 0.5, 0.5), (0.0, 1.0, 0.5)] {
+        let runs = [0.03, 0.008, 0.003].map(|gap| {
+            hard_run(1.0, gap, |x| {
+                [x * x * pow(gap, -steps), x * pow(gap, -rounds)]
+            })
+        });
+        let exponent = statistic("rate-factor-in-inverse-gap", &runs);
+        near(&[exponent], &[expected], 0.02);
+        for test in ["journal, network", "conference, network"] {
+            assert_eq!(passes("R1", test, exponent), expected < 0.1);
+        }
     }
 }
 

@@ -1,7 +1,8 @@
 //! Figure 2: the rates of the loss, the norm and the direction on the paper's 16 samples.
 //!
 //! The figure comes from Soudry et al. (2018), who give the batch size and the momentum. We inferred
-//! w(0) = 0, η/B = 1/σ², sampling with replacement, and that t counts epochs.
+//! w(0) = 0, η/B = 1/σ², and that t counts epochs. We chose sampling with replacement and the form of
+//! momentum because they agree with the published curves.
 
 use harness_cell::{CellContext, CellResult, Experiment, Outcome};
 use harness_numerics::kernels::norm;
@@ -11,7 +12,6 @@ use crate::method::adapter::Plain;
 use crate::problems::data::{Instance, planar};
 use crate::problems::losses::Loss;
 use crate::problems::sampler::{Order, Sampler};
-use crate::problems::theory::Schedule;
 
 /// The products y·x, read from panel A. The first four are the support vectors.
 #[rustfmt::skip]
@@ -38,8 +38,6 @@ pub(crate) struct Figure2 {
     method: Method,
     #[serde(default)]
     loss: Loss,
-    #[serde(default)]
-    schedule: Schedule,
 }
 
 impl Experiment for Figure2 {
@@ -48,15 +46,12 @@ impl Experiment for Figure2 {
         let mut plain = Plain::new(&set.rows, self.loss, BATCH, &[0.0; 2]);
         let rng = cell.stream("order")?;
         let mut sampler = Sampler::new(Order::WithReplacement, SAMPLES.len(), BATCH, rng);
-        let first_eta = BATCH as f64 / (set.sigma * set.sigma);
+        let eta = BATCH as f64 / (set.sigma * set.sigma);
 
         let mut path = Vec::new();
         for epoch in 1..=cell.last_step() {
             cell.check_stop()?;
-            let (eta, order) = (
-                self.schedule.step(first_eta, epoch - 1),
-                sampler.next_epoch(),
-            );
+            let order = sampler.next_epoch();
             match self.method {
                 Method::Sgd => plain.epoch(eta, order),
                 Method::Momentum => plain.momentum_epoch(eta, MOMENTUM, order),

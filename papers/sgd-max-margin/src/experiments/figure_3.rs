@@ -19,7 +19,7 @@ use crate::problems::data::{Instance, normals, planar};
 use crate::problems::losses::Loss;
 use crate::problems::sampler::{Order, Sampler};
 use crate::problems::separator::Rows;
-use crate::problems::theory::{Schedule, printed_limit};
+use crate::problems::theory::printed_limit;
 
 const SAMPLES: usize = 2048;
 const SUPPORT: [[f64; 2]; 4] = [[0.5, 1.5], [0.5, 1.5], [1.5, 0.5], [1.5, 0.5]];
@@ -42,8 +42,6 @@ pub(crate) struct Figure3 {
     batch: BoundedInt<1, { SAMPLES as u64 }>,
     scaling: Scaling,
     initial: Initial,
-    #[serde(default)]
-    schedule: Schedule,
     /// Whether the optimised form takes the steps, for benchmarks.
     #[serde(default)]
     optimised: bool,
@@ -66,7 +64,7 @@ impl Experiment for Figure3 {
             batch,
             cell.stream("order")?,
         );
-        let first_step = printed_limit(&set, Loss::Logistic) / self.scaling.shrink(batch);
+        let step = printed_limit(&set, Loss::Logistic) / self.scaling.shrink(batch);
         let rng = &mut cell.stream("start")?;
         let mut w = match self.initial {
             Initial::Fitted => vec![1.25, -0.52],
@@ -77,10 +75,7 @@ impl Experiment for Figure3 {
         for epoch in 1..=cell.last_step() {
             cell.check_stop()?;
             if epoch > 1 {
-                let (step, order) = (
-                    self.schedule.step(first_step, epoch - 2),
-                    sampler.next_epoch(),
-                );
+                let order = sampler.next_epoch();
                 if self.optimised {
                     fast::epoch::epoch(&set.rows, Loss::Logistic, step, batch, order, &mut w);
                 } else {

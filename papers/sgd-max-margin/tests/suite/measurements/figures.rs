@@ -30,16 +30,11 @@ fn figure_2_with_and_without_momentum() {
     }));
     // NumPy's σ².
     let s = 1.0 / 85.704_715_824_625_17;
-    for (axes, momentum, power) in [
-        ("sgd", 0.0, 0.0),
-        ("momentum", 0.9, 0.0),
-        ("momentum schedule=decaying", 0.9, -0.5),
-    ] {
+    for (method, momentum) in [("sgd", 0.0), ("momentum", 0.9)] {
         let mut sampler = Sampler::new(Order::WithReplacement, 16, 4, stream("order"));
         let (mut w, mut average, mut path) = (vec![0.0; 2], vec![0.0; 2], Vec::new());
-        for t in 1..=9 {
+        for _ in 0..9 {
             for batch in sampler.next_epoch().chunks(4) {
-                let s = s * libm::pow(f64::from(t), power);
                 let step = add(&epoch(&set, Loss::Logistic, s, 4, batch, &w), -1.0, &w);
                 average = add(&step, momentum, &add(&average, -1.0, &step));
                 w = add(&w, 1.0, &average);
@@ -47,7 +42,7 @@ fn figure_2_with_and_without_momentum() {
             path.push(w.clone());
         }
 
-        let run = run(&format!("figure-2 method={axes}"), &[1, 4, 9], None);
+        let run = run(&format!("figure-2 method={method}"), &[1, 4, 9], None);
         for t in [1, 4, 9] {
             let now = &path[t as usize - 1];
             let expected = [

@@ -4,7 +4,6 @@ use harness_cell::ranges::{BoundedInt, Positive};
 use harness_cell::{AxisError, CellContext, CellError, CellResult, Experiment, Outcome};
 use harness_cell::{Setup, Shared};
 use harness_numerics::kernels::{axpy, norm};
-use harness_numerics::random::select_front;
 use harness_numerics::statistics::median;
 use serde::Deserialize;
 
@@ -79,27 +78,17 @@ impl Shared for SampledGradients {
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct Figure2 {
     percent: Percent,
-    /// Whether the largest entries are sent. The control sends random ones.
-    by_magnitude: bool,
 }
 
 impl Experiment for Figure2 {
     fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let (task, samples) = &*cell.shared::<SampledGradients>()?;
         let k = task.kept(*self.percent);
-        let mut rng = cell.stream("compressor")?;
-        let mut indices = (0..task.dimension()).collect::<Vec<_>>();
 
         let mut errors = Vec::new();
         for gradient in samples {
             let mut withheld = gradient.clone();
-            if self.by_magnitude {
-                axpy(-1.0, &top_k(gradient, k), &mut withheld);
-            } else {
-                select_front(&mut rng, &mut indices, k);
-                let stored = indices[..k].iter().filter(|&&i| i < gradient.len());
-                stored.for_each(|&i| withheld[i] = 0.0);
-            }
+            axpy(-1.0, &top_k(gradient, k), &mut withheld);
             errors.push(norm(&withheld) / norm(gradient).max(f64::MIN_POSITIVE));
         }
         cell.scalar("withheld", median(&errors))?;

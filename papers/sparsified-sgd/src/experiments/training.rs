@@ -14,6 +14,8 @@ use crate::problems::tasks::{Batches, NODES, Task, step_size};
 pub(crate) struct Training {
     pub(crate) percent: Percent,
     pub(crate) error_feedback: bool,
+    #[serde(default)]
+    pub(crate) random_entries: bool,
     pub(crate) batch: BoundedInt<1, 100_000>,
     pub(crate) epoch_steps: BoundedInt<1, 100_000>,
     epoch_step_size: Positive,
@@ -29,6 +31,10 @@ impl Training {
     ) -> Result<(Simulation, Batches<'a>), CellError> {
         let mut run = Simulation::new(task.parameters(), NODES, task.kept(*self.percent));
         run.error_feedback = self.error_feedback;
+        if self.random_entries {
+            let indices = (0..task.dimension()).collect();
+            run.random_entries = Some((indices, cell.stream("compressor")?));
+        }
         let batches = Batches::new(task, self.batch.size(), cell.stream("batch")?);
         Ok((run, batches))
     }

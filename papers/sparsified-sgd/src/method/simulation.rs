@@ -2,6 +2,8 @@
 
 use faer::Col;
 use harness_numerics::kernels::{axpy, norm};
+use harness_numerics::random::select_front;
+use rand_chacha::ChaCha8Rng;
 
 use crate::method::adapter::{as_slice, to_column};
 use crate::method::plain;
@@ -13,6 +15,8 @@ pub(crate) struct Simulation {
     k: usize,
     /// Whether the nodes keep their residuals. The controls discard them.
     pub(crate) error_feedback: bool,
+    /// The indices from which a control draws k at random, instead of taking the largest entries.
+    pub(crate) random_entries: Option<(Vec<usize>, ChaCha8Rng)>,
 }
 
 impl Simulation {
@@ -23,6 +27,7 @@ impl Simulation {
             e: vec![Col::zeros(n); nodes],
             k,
             error_feedback: true,
+            random_entries: None,
         }
     }
 
@@ -36,9 +41,19 @@ impl Simulation {
         alpha: f64,
         mut g: impl FnMut(usize, &[f64]) -> Vec<f64>,
     ) -> Vec<Col<f64>> {
-        let top_k = |a: &Col<f64>| plain::keep_top_k(a, self.k);
+        let select = |a: &Col<f64>| match &mut self.random_entries {
+            None => plain::keep_top_k(a, self.k),
+            Some((indices, rng)) => {
+                select_front(rng, indices, self.k);
+                let mut kept = Col::<f64>::zeros(a.nrows());
+                // A task need not store entries that are always zero.
+                let stored = indices.iter().take(self.k).filter(|&&i| i < a.nrows());
+                stored.for_each(|&i| kept[i] = a[i]);
+                kept
+            }
+        };
         let g = |p, v: &Col<f64>| to_column(&g(p, as_slice(v)));
-        let messages = plain::step(&mut self.v, &mut self.e, top_k, alpha, g);
+        let messages = plain::step(&mut self.v, &mut self.e, select, alpha, g);
         if !self.error_feedback {
             self.e.fill(Col::zeros(self.v.nrows()));
         }

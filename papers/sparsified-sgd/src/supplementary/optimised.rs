@@ -17,10 +17,11 @@ impl Experiment for OptimisedFigure3 {
         let Self(training) = self;
         let task = &*cell.shared::<TaskSetup>()?;
         let mut batches = Batches::new(task, training.batch.size(), cell.stream("batch")?);
-        let method = if training.error_feedback {
-            Method::TopkEf
-        } else {
-            Method::TopkNoef
+        let method = match (training.random_entries, training.error_feedback) {
+            (false, true) => Method::TopkEf,
+            (false, false) => Method::TopkNoef,
+            (true, true) => Method::RandkEf,
+            (true, false) => Method::RandkNoef,
         };
 
         let streams: Streams<'_> = &|label, name| cell.substream(label, name);

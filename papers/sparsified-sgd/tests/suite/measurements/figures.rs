@@ -8,15 +8,28 @@ use harness_numerics::statistics::median;
 use harness_testkit::Cells;
 
 use super::logistic::{Logistic, sign};
-use super::naive_sgd::top_k;
+use super::naive_sgd::{keep, top_k};
 use super::tables::{cancer_problem, nonconvex_gradient};
 use super::vector::{add, distance, dot, max, mean, norm, normalise, scale};
 use super::{cells, first_rows, stream};
+
+const AXES: &str = "batch=2 epoch-steps=2 epoch-step-size=0.4 step-decay=3 percent=30";
 
 type Gradient<'a> = &'a mut dyn FnMut(usize, &[f64]) -> Vec<f64>;
 
 /// Algorithm 1 on eight nodes. Returns v after each step, and the ξ of equation 8 in that step.
 fn algorithm_1(n: usize, k: usize, alphas: &[f64], g: Gradient<'_>) -> (Vec<Vec<f64>>, Vec<f64>) {
+    algorithm_1_with(n, k, alphas, g, |a| top_k(a, k))
+}
+
+/// Like [`algorithm_1`], but the nodes send the entries that `select` keeps.
+fn algorithm_1_with(
+    n: usize,
+    k: usize,
+    alphas: &[f64],
+    g: Gradient<'_>,
+    mut select: impl FnMut(&[f64]) -> Vec<f64>,
+) -> (Vec<Vec<f64>>, Vec<f64>) {
     let average = |all: &[Vec<f64>]| all.iter().fold(vec![0.0; n], |sum, x| add(&sum, 0.125, x));
     let (mut v, mut residuals) = (vec![0.0; n], vec![vec![0.0; n]; 8]);
     let (mut iterates, mut xi) = (Vec::new(), Vec::new());
@@ -25,7 +38,7 @@ fn algorithm_1(n: usize, k: usize, alphas: &[f64], g: Gradient<'_>) -> (Vec<Vec<
         let inputs = (0..8)
             .map(|p| add(&residuals[p], alpha, &gradients[p]))
             .collect::<Vec<_>>();
-        let sent = inputs.iter().map(|a| top_k(a, k)).collect::<Vec<_>>();
+        let sent = inputs.iter().map(|a| select(a)).collect::<Vec<_>>();
         residuals = (0..8)
             .map(|p| add(&inputs[p], -1.0, &sent[p]))
             .collect::<Vec<_>>();
@@ -44,7 +57,7 @@ fn check_figures<G: FnMut(usize, &[f64]) -> Vec<f64>>(
     batches: impl Fn() -> G,
     loss: impl Fn(&[f64]) -> f64,
 ) {
-    let axes = format!("{task} batch=2 epoch-steps=2 epoch-step-size=0.4 step-decay=3 percent=30");
+    let axes = format!("{task} {AXES}");
     let alphas = [0.0, 0.0, 1.0, 1.0, SQRT_2, SQRT_2].map(|root| 0.2 / (1.0 + 3.0 * root));
     let (iterates, xi) = algorithm_1(12, 3, &alphas, &mut batches());
     let run = |runner| cells.run(runner, &format!("{axes} error-feedback=true"), &[1, 3]);
@@ -63,11 +76,7 @@ fn check_figures<G: FnMut(usize, &[f64]) -> Vec<f64>>(
         errors.push(distance(&g, &top_k(&g, 3)) / norm(&g));
         g
     });
-    let metrics = cells.run(
-        "figure-2",
-        &format!("{axes} epochs=3 by-magnitude=true"),
-        &[],
-    );
+    let metrics = cells.run("figure-2", &format!("{axes} epochs=3"), &[]);
     metrics.assert("withheld", median(&[errors[0], errors[16], errors[32]]));
 }
 
@@ -98,6 +107,15 @@ fn the_figures_on_the_regression_follow_algorithm_1() {
     let loss = |v: &[f64]| (0..40).map(|i| error(i, v) * error(i, v) / 40.0).sum();
     let task = "task=synthetic rows=40 dimension=12";
     check_figures(&cells(), task, batches, loss);
+
+    let (mut rng, mut indices) = (stream("compressor", ""), (0..12).collect::<Vec<_>>());
+    let (iterates, _) = algorithm_1_with(12, 3, &[0.2; 2], &mut batches(), |a| {
+        select_front(&mut rng, &mut indices, 3);
+        keep(a, &indices[..3])
+    });
+    let axes = format!("{task} {AXES} error-feedback=true random-entries=true");
+    let control = cells().run("figure-3", &axes, &[1]);
+    control.assert_at(1, "loss", loss(&iterates[1]));
 }
 
 /// Two of the terms never occur. They count towards the density, although the run omits them.

@@ -127,7 +127,7 @@ pub(super) fn top_k(a: &[f64], k: usize) -> Vec<f64> {
     keep(a, &order[..k])
 }
 
-fn keep(a: &[f64], indices: &[usize]) -> Vec<f64> {
+pub(super) fn keep(a: &[f64], indices: &[usize]) -> Vec<f64> {
     let mut kept = vec![0.0; a.len()];
     for &i in indices {
         kept[i] = a[i];

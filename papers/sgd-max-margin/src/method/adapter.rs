@@ -44,9 +44,13 @@ impl Plain {
     /// Like [`Self::epoch`], but moves by an exponential average of the plain form's steps.
     pub(crate) fn momentum_epoch(&mut self, eta: f64, momentum: f64, order: &[u32]) {
         for batch in order.chunks(self.batch_size) {
-            let step = self.steps(eta, batch, self.w.clone()) - &self.w;
-            self.velocity = momentum * &self.velocity + (1.0 - momentum) * step;
-            self.w += &self.velocity;
+            let next = self.steps(eta, batch, self.w.clone());
+            // Updating in place avoids four allocations per step.
+            let entries = self.w.iter_mut().zip(self.velocity.iter_mut());
+            for ((w, velocity), next) in entries.zip(next.iter()) {
+                *velocity = momentum * *velocity + (1.0 - momentum) * (next - *w);
+                *w += *velocity;
+            }
         }
     }
 

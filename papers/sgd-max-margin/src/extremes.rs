@@ -6,6 +6,19 @@ pub(crate) fn min_or_nan(a: f64, b: f64) -> f64 {
     if a.is_nan() || a <= b { a } else { b }
 }
 
+/// Returns the smallest number, or NaN if any is NaN. Independent lanes hide the latency of a comparison.
+pub(crate) fn smallest(values: &[f64]) -> f64 {
+    let (blocks, rest) = values.as_chunks::<8>();
+    let mut lanes = [f64::INFINITY; 8];
+    for block in blocks {
+        for (lane, value) in lanes.iter_mut().zip(block) {
+            *lane = min_or_nan(*lane, *value);
+        }
+    }
+    let candidates = lanes.iter().chain(rest).copied();
+    candidates.fold(f64::INFINITY, min_or_nan)
+}
+
 /// Returns the larger number, or NaN if either is NaN.
 #[inline]
 pub(crate) fn max_or_nan(a: f64, b: f64) -> f64 {
@@ -15,6 +28,17 @@ pub(crate) fn max_or_nan(a: f64, b: f64) -> f64 {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn the_smallest_number_is_found_at_every_index() {
+        for index in 0..19 {
+            let mut values = [1.0; 19];
+            values[index] = -2.0;
+            harness_testkit::near(&[smallest(&values)], &[-2.0], 0.0);
+            values[index] = f64::NAN;
+            assert!(smallest(&values).is_nan());
+        }
+    }
 
     #[test]
     fn nan_survives_in_either_position() {

@@ -6,13 +6,13 @@
 use harness_cell::ranges::BoundedInt;
 use harness_cell::{AxisError, CellContext, CellResult, Experiment, Outcome};
 use harness_numerics::elementary::softplus_in_place;
-use harness_numerics::kernels::{matrix_vector, norm};
+use harness_numerics::kernels::{inlined, norm};
 use harness_numerics::random::standard_normal;
 use rand::Rng;
 use serde::Deserialize;
 
 use crate::experiments::stochastic::Scaling;
-use crate::extremes::min_or_nan;
+use crate::extremes::smallest;
 use crate::fast;
 use crate::method::adapter::Plain;
 use crate::problems::data::{Instance, normals, planar};
@@ -107,9 +107,11 @@ fn cloud(rng: &mut impl Rng) -> Rows {
 }
 
 fn measure(set: &Instance, w: &[f64]) -> [(&'static str, f64); 2] {
-    let mut values = vec![0.0; SAMPLES];
-    matrix_vector(&set.rows.values, w, &mut values);
-    let margin = values.iter().copied().fold(f64::INFINITY, min_or_nan) / norm(w);
+    // Rows of a constant width vectorise.
+    let (rows, plane) = (set.rows.values.as_chunks::<2>().0, [w[0], w[1]]);
+    let mut values: Vec<f64> = rows.iter().map(|row| inlined::dot(row, &plane)).collect();
+    let margin = smallest(&values) / norm(w);
+
     for value in &mut values {
         *value = -*value;
     }

@@ -14,12 +14,11 @@
 use harness_numerics::kernels::inlined::axpy;
 use harness_numerics::kernels::vectorised_call;
 
+use crate::fast::descent::each;
 use crate::problems::losses::{Loss, with_pull};
 
 /// The number of steps in a block.
 const BLOCK: usize = 32;
-/// The largest supported dimension.
-const MAX_DIMENSION: usize = 4;
 /// The number of passes that cost about as much as the plain loop.
 const MAX_PASSES: usize = 8;
 
@@ -59,7 +58,7 @@ fn take_blocks<const D: usize>(
         || {
             let mut block = Block {
                 rows: [[0.0; D]; BLOCK],
-                products: [[0.0; MAX_DIMENSION]; BLOCK],
+                products: [[0.0; D]; BLOCK],
                 margins: [0.0; BLOCK],
                 increments: [0.0; BLOCK],
             };
@@ -87,8 +86,8 @@ fn take_blocks<const D: usize>(
 #[repr(align(32))]
 struct Block<const D: usize> {
     rows: [[f64; D]; BLOCK],
-    /// The terms of each margin, padded with zeros. They are summed for several steps at once.
-    products: [[f64; MAX_DIMENSION]; BLOCK],
+    /// The terms of each margin. They are summed for several steps at once.
+    products: [[f64; D]; BLOCK],
     margins: [f64; BLOCK],
     increments: [f64; BLOCK],
 }
@@ -137,7 +136,9 @@ impl<const D: usize> Block<D> {
     #[inline(always)]
     fn update_margins(&mut self) -> bool {
         let mut changed = 0;
-        for (margin, [a, b, c, d]) in self.margins.iter_mut().zip(&self.products) {
+        for (margin, products) in self.margins.iter_mut().zip(&self.products) {
+            // Adding −0 changes nothing, so the compiler drops the absent terms.
+            let [a, b, c, d] = each(|index| if index < D { products[index] } else { -0.0 });
             // A dot product starts from +0, so it is never −0.
             let sum = ((a + b) + (c + d)) + 0.0;
             changed |= sum.to_bits() ^ margin.to_bits();
@@ -147,9 +148,9 @@ impl<const D: usize> Block<D> {
     }
 }
 
-/// Writes the elementwise product of a row and the weights to the start of `out`.
+/// Writes the elementwise product of a row and the weights to `out`.
 #[inline(always)]
-fn multiply<const D: usize>(row: &[f64; D], weights: &[f64; D], out: &mut [f64; MAX_DIMENSION]) {
+fn multiply<const D: usize>(row: &[f64; D], weights: &[f64; D], out: &mut [f64; D]) {
     let row = *row;
     for (out, (x, w)) in out.iter_mut().zip(row.iter().zip(weights)) {
         *out = x * w;

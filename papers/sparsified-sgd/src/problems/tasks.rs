@@ -124,14 +124,32 @@ impl Task {
 
     /// Returns the mean squared error, or the mean logistic loss.
     pub(crate) fn loss(&self, v: &[f64]) -> f64 {
+        self.losses(&[v.to_vec()])[0]
+    }
+
+    /// Returns the [`Self::loss`] at each point. The regression's rows exceed the cache, so they are read only once.
+    pub(crate) fn losses(&self, points: &[Vec<f64>]) -> Vec<f64> {
+        /// The number of rows that stay in the first-level cache while every point is multiplied by them.
+        const ROWS: usize = 2;
         match self {
             Self::Synthetic { a, b } => {
-                let mut errors = vec![0.0; b.len()];
-                matrix_vector(a, v, &mut errors);
-                axpy(-1.0, b, &mut errors);
-                squared_norm(&errors) / b.len() as f64
+                let mut errors = vec![vec![0.0; b.len()]; points.len()];
+                for (block, rows) in a.chunks(ROWS * self.parameters()).enumerate() {
+                    for (v, errors) in points.iter().zip(&mut errors) {
+                        let out = &mut errors[block * ROWS..][..rows.len() / v.len()];
+                        matrix_vector(rows, v, out);
+                    }
+                }
+                let losses = errors.iter_mut().map(|errors| {
+                    axpy(-1.0, b, errors);
+                    squared_norm(errors) / b.len() as f64
+                });
+                losses.collect()
             }
-            Self::Rcv1(model, _) => model.row_weight() * model.total_loss(v),
+            Self::Rcv1(model, _) => {
+                let loss = |v: &Vec<f64>| model.row_weight() * model.total_loss(v);
+                points.iter().map(loss).collect()
+            }
         }
     }
 }

@@ -28,15 +28,23 @@ impl Experiment for OptimisedFigure3 {
         let nodes = (0..NODES as u32).map(|p| vec![p]).collect::<Vec<_>>();
         let (start, k) = (vec![0.0; task.parameters()], task.kept(*training.percent));
         let mut cluster = Cluster::new(start, &nodes, method, k, streams)?;
-        cell.run_steps(
-            &mut cluster,
-            |cluster| {
-                for alpha in training.step_sizes(cluster.steps / *training.epoch_steps) {
+
+        let mut iterates = Vec::new();
+        let mut epoch = 0;
+        for &checkpoint in cell.checkpoints() {
+            while epoch < checkpoint {
+                cell.check_stop()?;
+                for alpha in training.step_sizes(epoch) {
                     cluster.step(&mut batches, alpha);
                 }
-            },
-            |cluster, _| [("loss", task.loss(&cluster.parameters))],
-        )?;
+                epoch += 1;
+            }
+            iterates.push(cluster.parameters.clone());
+        }
+
+        for (&epoch, loss) in cell.checkpoints().iter().zip(task.losses(&iterates)) {
+            cell.at(epoch, &[("loss", loss)])?;
+        }
         Ok(cluster.outcome())
     }
 }

@@ -3,7 +3,7 @@
 //! The captions give the spectra, εₐ = 1, a₀ = 0 and the 5,000 steps, and Appendix B.7.1 the
 //! geometric means. We inferred how Ω is measured, and that the loss is divided by uᵀHu.
 
-use harness_cell::ranges::{AtLeastOne, BoundedInt, Finite};
+use harness_cell::ranges::{AtLeastOne, BoundedInt, Finite, Positive};
 use harness_cell::{AxisError, CellContext, CellResult, Experiment, Outcome};
 use harness_numerics::order::nan_last;
 use harness_numerics::random::uniform_below;
@@ -43,9 +43,25 @@ pub(super) struct Figure2 {
     draws: BoundedInt<1, 100>,
     lowest_exponent: Finite,
     per_decade: BoundedInt<1, 100>,
+    /// A learning rate that is inserted into the logarithmic grid.
+    extra_rate: Option<Positive>,
 }
 
 impl Figure2 {
+    /// Returns the learning rate at a checkpoint, divided by [`MAX_RATE`].
+    fn rate(&self, index: f64) -> f64 {
+        let grid = |index| {
+            pow(
+                10.0,
+                *self.lowest_exponent + index / *self.per_decade as f64,
+            )
+        };
+        match self.extra_rate {
+            Some(extra) => extra.clamp(grid(index - 1.0), grid(index)),
+            None => grid(index),
+        }
+    }
+
     /// Draws a systematic sample of problems in the order of Ω₀. Every problem is equally likely to
     /// be kept, so means of logarithms stay unbiased, but they vary far less than with independent draws.
     fn problems(&self, rng: &mut impl Rng) -> Vec<Problem> {
@@ -86,8 +102,7 @@ impl Experiment for Figure2 {
 
         let (mut omega, mut peak, mut best_loss) = (0.0_f64, 0.0_f64, f64::INFINITY);
         for &index in cell.checkpoints() {
-            let exponent = *self.lowest_exponent + index as f64 / *self.per_decade as f64;
-            let rate = pow(10.0, exponent);
+            let rate = self.rate(index as f64);
             let start = |problem| {
                 let mut method = Normalised::new(problem, 1.0, rate * MAX_RATE, 1.0);
                 method.scale = *self.first_scale;

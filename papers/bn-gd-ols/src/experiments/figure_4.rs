@@ -7,13 +7,12 @@ use harness_cell::ranges::{AtLeastOne, Positive};
 use harness_cell::{CellContext, CellError, CellResult, Experiment, Outcome, Setup, Shared};
 use kit_training::Batches;
 use kit_vision::Images;
-use libm::pow;
 use serde::Deserialize;
 
 use crate::softmax::{Classifier, Image};
 
 const BATCH: usize = 100;
-/// The paper measures one batch. We average over this many last steps, which reduces the noise.
+/// The paper measures one batch. Our tests average over this many last steps, which reduces the noise.
 const MEASURED_STEPS: u64 = 20;
 /// TensorFlow's loader sets aside the first twelfth of the training images.
 const ROWS_PER_VALIDATION_ROW: usize = 12;
@@ -79,9 +78,6 @@ pub(super) struct Figure4 {
     optimiser: Optimiser,
     rate: Positive,
     steps: AtLeastOne,
-    /// Whether to use the rate at which the paper draws this point of a separate-rate curve.
-    #[serde(default)]
-    as_drawn: bool,
 }
 
 impl Experiment for Figure4 {
@@ -100,12 +96,7 @@ impl Experiment for Figure4 {
             }
         };
 
-        // The script's rates from 1e-3 to 1e7 appear on an axis from 1e-3 to 1e5.
-        let rate = if self.as_drawn {
-            1e-3 * pow(*self.rate / 1e-3, 0.8)
-        } else {
-            *self.rate
-        };
+        let rate = *self.rate;
         let scale_rate = match self.optimiser {
             Optimiser::Plain | Optimiser::OneRate => rate,
             Optimiser::ScaleOne => 1.0,
@@ -144,7 +135,11 @@ impl Experiment for Figure4 {
         let test: Vec<&Image> = data.test.iter().collect();
         let total = |batch: &[&Image]| model.loss(batch) * batch.len() as f64;
         let test_loss = test.chunks(BATCH).map(total).sum::<f64>() / test.len() as f64;
-        cell.scalars(&[("loss", loss), ("test-loss", test_loss)])?;
+        cell.scalars(&[
+            ("loss", loss),
+            ("batch-loss", model.loss(&batch)),
+            ("test-loss", test_loss),
+        ])?;
         Ok(Outcome::Done)
     }
 }

@@ -126,6 +126,16 @@ fn figure_2_takes_geometric_means_over_a_systematic_sample() {
     }
 }
 
+#[test]
+fn an_extra_learning_rate_is_inserted_in_order() {
+    let axes = "method=normalised spectrum=outlier dimension=3 first-scale=0 steps=1 draws=1 lowest-exponent=0 \
+                per-decade=1 extra-rate=37";
+    let run = Cells::new(&PAPER).run("figure-2", axes, &[0, 1, 2, 3, 4]);
+    for (index, rate) in (0..).zip([1.0, 10.0, 37.0, 100.0, 1000.0]) {
+        run.assert_at(index, "rate", rate);
+    }
+}
+
 /// Returns the loss on rows of four pixels and a label. Each class has four weights, a scale and a shift.
 fn network_loss(parameters: &[f64], rows: &[Vec<f64>], normalised: bool) -> f64 {
     let count = rows.len() as f64;
@@ -178,7 +188,7 @@ fn figure_4_follows_finite_differences() {
         ("optimiser=plain rate=50", 50.0, 50.0),
         ("optimiser=one-rate rate=20", 20.0, 20.0),
         ("optimiser=scale-one rate=20", 20.0, 1.0),
-        ("optimiser=scale-tenth rate=100 as-drawn=true", 10.0, 0.1),
+        ("optimiser=scale-tenth rate=10", 10.0, 0.1),
     ] {
         let (mut rng, bound) = (cells.stream("weights"), (6.0_f64 / 22.0).sqrt());
         let initial = |index| match index % 6 {
@@ -207,6 +217,7 @@ fn figure_4_follows_finite_differences() {
 
         let run = cells.run("figure-4", &format!("{axes} steps=3"), &[]);
         run.assert("loss", mean);
+        run.assert("batch-loss", loss(&parameters, &rows[1..18]));
         run.assert("test-loss", loss(&parameters, &rows[18..]));
     }
 }

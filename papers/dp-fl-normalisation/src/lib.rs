@@ -8,6 +8,7 @@ pub mod privacy;
 mod problems;
 pub mod quadratics;
 pub mod server;
+mod slide_19;
 mod softmax;
 mod statistics;
 
@@ -17,6 +18,7 @@ use crate::digits::Digits;
 use crate::experiments::{ClippingBias, RoundsToTarget, TunedGap};
 use crate::fashion::Fashion;
 use crate::problems::QuadraticSetup;
+use crate::slide_19::Slide19;
 
 /// The paper's manifest and experiments.
 pub static PAPER: Paper = Paper {
@@ -28,6 +30,7 @@ pub static PAPER: Paper = Paper {
         Runner::with_setup::<QuadraticSetup, RoundsToTarget>("rounds"),
         Runner::of::<Digits>("digits"),
         Runner::of::<Fashion>("fashion"),
+        Runner::of::<Slide19>("slide-19"),
     ],
     checks: statistics::CUSTOM_STATISTICS,
 };

@@ -5,7 +5,7 @@ use harness_cell::ranges::Positive;
 use libm::{exp, lgamma, log, pow, sqrt};
 use serde::Deserialize;
 
-/// The privacy parameter δ of all experiments.
+/// The privacy parameter δ of all experiments that use this accounting.
 pub const DELTA: f64 = 1e-5;
 
 /// The privacy parameter ε.

@@ -144,6 +144,8 @@ enum Method {
     MultiTaskPooled,
     Finetuned,
     ReadoutOnly,
+    /// Like `ReadoutOnly`, without pretraining.
+    SingleTaskReadout,
     /// The solution with minimum Σ |β|, computed without training.
     LeastNorm,
     /// Like `LeastNorm`, with a much larger penalty outside the pretrained features.
@@ -197,6 +199,7 @@ impl DiagonalLearning {
                 return Ok(descent.train::<f32>(samples, &start, &zero));
             }
             Method::ReadoutOnly => readout_only(samples, &tasks.auxiliary, INITIAL_SCALE),
+            Method::SingleTaskReadout => readout_only(samples, &zero, INITIAL_SCALE),
             Method::LeastNorm => prepared
                 .min_norm
                 .get_or_init(|| least_joint_norm(samples, &zero))

@@ -6,6 +6,7 @@ mod experiments;
 pub mod kernel;
 pub mod methods;
 pub mod network;
+mod one_neuron;
 pub mod prediction;
 pub mod training;
 
@@ -15,6 +16,7 @@ use crate::experiments::{
     DigitsTraining, KernelUnevenness, MoonsTraining, PredictedRescaling, RescalingByShape,
     SolverAccuracy,
 };
+use crate::one_neuron::OneNeuron;
 
 /// The paper's manifest and experiments.
 pub static PAPER: Paper = Paper {
@@ -27,6 +29,7 @@ pub static PAPER: Paper = Paper {
         Runner::of::<SolverAccuracy>("solvers"),
         Runner::of::<RescalingByShape>("shapes"),
         Runner::of::<PredictedRescaling>("random-networks"),
+        Runner::of::<OneNeuron>("one-neuron"),
     ],
     checks: &[],
 };

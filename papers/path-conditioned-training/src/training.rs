@@ -27,7 +27,7 @@ pub fn moons(count: usize, rng: &mut impl Rng) -> (Vec<f32>, Vec<u32>) {
     (points, classes)
 }
 
-fn to_f32(parameters: &[f64]) -> Vec<f32> {
+pub(crate) fn to_f32(parameters: &[f64]) -> Vec<f32> {
     parameters
         .iter()
         .map(|parameter| *parameter as f32)

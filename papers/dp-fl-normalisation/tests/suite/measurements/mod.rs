@@ -7,4 +7,5 @@ mod fashion;
 mod federation;
 mod noiseless;
 mod problem;
+mod slide_19;
 mod tuned;

@@ -194,6 +194,7 @@ fn each_direct_baseline_uses_its_own_solver() {
         } = &tasks;
         for (method, solution) in [
             ("readout-only", readout_only(samples, auxiliary, SMALL)),
+            ("single-task-readout", readout_only(samples, &ZERO, SMALL)),
             ("least-norm", least_joint_norm(samples, &ZERO)),
             (
                 "least-norm-pretrained",

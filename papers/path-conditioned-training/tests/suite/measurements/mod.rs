@@ -3,6 +3,7 @@
 //! A test draws its networks and its data from the same random streams as the cell.
 
 mod alignment;
+mod one_neuron;
 mod rescalings;
 mod starts;
 mod training;

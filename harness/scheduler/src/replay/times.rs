@@ -155,8 +155,14 @@ impl Replays {
             Clock::Thread
         };
 
+        // Times by the wall clock include the load already.
+        let load = match clock {
+            Clock::Thread => load_factor(&own().map(|(_, calls)| &calls[..]).collect::<Vec<_>>()),
+            Clock::Wall => 1.0,
+        };
+
         let cells = own().map(|(cell, calls)| {
-            let times = cell_times(&calls[0], &calls[1..], clock);
+            let times = cell_times(&calls[0], &calls[1..], clock, load);
             (cell.id().to_string(), times)
         });
         Timings {
@@ -168,7 +174,21 @@ impl Replays {
     }
 }
 
-fn cell_times(first: &Laps, rounds: &[Laps], clock: Clock) -> CellTimes {
+/// Returns the factor by which other programs may have stretched the wall-clock time of a call. Calls that did not wait
+/// show how much time each round has lost to them, and a single call may lose twice as much as the worst round.
+fn load_factor(cells: &[&[Laps]]) -> f64 {
+    let rounds = cells.iter().map(|calls| calls.len()).max();
+    let losses = (0..rounds.unwrap_or_default()).map(|round| {
+        let calls = cells.iter().filter_map(|calls| calls.get(round));
+        let calls = calls.filter(|laps| !laps.is_concurrent);
+        let ends = calls.filter_map(|laps| laps.times.last());
+        let total = ends.fold(Elapsed::default(), |total, (_, time)| total + *time);
+        total.wall.saturating_sub(total.thread) as f64 / total.thread.max(1) as f64
+    });
+    1.0 + 2.0 * losses.fold(0.0, f64::max)
+}
+
+fn cell_times(first: &Laps, rounds: &[Laps], clock: Clock, load: f64) -> CellTimes {
     let median = |read: &dyn Fn(&Laps) -> Option<u64>| median(rounds.iter().filter_map(read));
     let at_each_step = |read: fn(Elapsed) -> u64| {
         let indices = 0..first.times.len();
@@ -180,7 +200,7 @@ fn cell_times(first: &Laps, rounds: &[Laps], clock: Clock) -> CellTimes {
         digest: first.digest.clone(),
         steps: first.steps().collect(),
         nanoseconds: rounds.iter().map(|laps| laps.nanoseconds(clock)).collect(),
-        first_call: extra_time(first, rounds),
+        first_call: extra_time(first, rounds, load),
         background: at_each_step(|time| time.background),
         overhead: at_each_step(|time| time.overhead),
         unmarked: median(&|laps| Some(laps.unmarked?.by(clock))),
@@ -196,18 +216,20 @@ fn median(values: impl Iterator<Item = u64>) -> Option<u64> {
 }
 
 /// Returns how much longer the first call took up to each step. That never falls, since a restarted solver fills a cache
-/// only in its first run.
-fn extra_time(first: &Laps, rounds: &[Laps]) -> Vec<u64> {
+/// only in its first run. `load` is the [`load_factor`].
+fn extra_time(first: &Laps, rounds: &[Laps], load: f64) -> Vec<u64> {
     // The first call may have filled a cache with threads that the replays do not need.
-    let clock = if first.is_concurrent {
-        Clock::Wall
-    } else {
-        Clock::Thread
+    let read = |time: Elapsed| {
+        if first.is_concurrent {
+            time.thread.max((time.wall as f64 / load) as u64)
+        } else {
+            time.thread
+        }
     };
     let mut largest = 0;
-    let steps = first.nanoseconds(clock).into_iter().enumerate();
-    let extra = steps.map(|(index, time)| {
-        let replays = || rounds.iter().map(|laps| laps.times[index].1.by(clock));
+    let steps = first.times.iter().map(|(_, time)| read(*time));
+    let extra = steps.enumerate().map(|(index, time)| {
+        let replays = || rounds.iter().map(|laps| read(laps.times[index].1));
         if replays().all(|replay| time.saturating_sub(replay) > COLD_START) {
             largest = largest.max(time - median(replays()).unwrap_or(time));
         }
@@ -239,7 +261,7 @@ mod tests {
     #[test]
     fn a_first_call_has_extra_time_only_beyond_the_spread_of_the_replays() {
         let rounds = [[10, 20, 30], [11, 22, 33], [15, 30, 45]].map(|it| call(it, false));
-        let extra = |first: &Laps| extra_time(first, &rounds);
+        let extra = |first: &Laps| extra_time(first, &rounds, 1.0);
         assert_eq!(extra(&call([16, 31, 46], false)), [0; 3]);
         assert_eq!(
             extra(&call([11, 62, 33], false)),
@@ -252,5 +274,16 @@ mod tests {
         assert_eq!(extra(&delayed), [0; 3]);
         delayed.is_concurrent = true;
         assert_eq!(extra(&delayed), [0, 0, 90_000_000]);
+    }
+
+    #[test]
+    fn a_busy_machine_explains_a_slow_first_call_but_hides_no_large_one() {
+        // The replays compute for 25 ms, and other programs take 50 ms from each.
+        let extra = |wall: u64| {
+            let mut calls = [true, false, false].map(|it| call([5, 10, 25], it));
+            calls[0].times[2].1.wall = wall * 1_000_000;
+            extra_time(&calls[0], &calls[1..], load_factor(&[&calls]))[2] / 1_000_000
+        };
+        assert_eq!([extra(120), extra(1500)], [0, 275]);
     }
 }

@@ -64,12 +64,12 @@ class Bench:
         return json.loads(output)["papers"][0], seconds
 
     def ours(self) -> tuple[dict[str, float], float]:
-        """Returns each solver's time to the level, and the program's CPU seconds."""
+        """Returns each solver's ratio in the ranking, and the program's CPU seconds."""
         paper, seconds = self.timed_run("solvers")
-        return medians(paper, "needed"), seconds
+        return {row["axis.method"]: row["ratio"] for row in paper["table"] if row["metric"] == "needed"}, seconds
 
     def benchopt(self) -> tuple[dict[str, float], float]:
-        """Like `ours`, with the median of benchopt's repetitions."""
+        """Like `ours`, with each solver's median time to the level. benchopt's repetitions are not paired."""
         cases = tomllib.loads((HERE / "manifest.toml").read_text())["experiment"][0]["cases"]
         kinds = ["restarted" if case["method"] == "restarted" else "stepwise" for case in cases]
         solvers = [f"--solver={kind}[method={it['method']},steps={it['steps']}]" for kind, it in zip(kinds, cases)]

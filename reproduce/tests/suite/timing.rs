@@ -149,7 +149,7 @@ fn noisy_times_get_more_rounds_unless_their_number_is_given() {
         "experiment.py",
         &experiment.replace("now = 0", "now = replays = 0"),
     );
-    for (option, rounds) in [("--time", 45), ("--time=15", 15)] {
+    for (option, rounds) in [("--time", 30), ("--time=15", 15)] {
         let run = json(&folder.succeed(&["run", option, "--json"]));
         // One worker has served both cells in every call.
         let count = fs::read_to_string(counter.path().join("replays")).expect("a count");

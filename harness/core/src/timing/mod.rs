@@ -131,8 +131,8 @@ impl Timings {
         })
     }
 
-    /// Returns the largest standard error of a cell's median time, as a fraction of that time. The part that all cells of
-    /// a round share is left out, because it cancels in their ratios.
+    /// Returns the root mean square of the relative standard errors of the cells' median times. The part that all cells
+    /// of a round share is left out, because it cancels in their ratios.
     pub fn relative_error(&self) -> f64 {
         let logarithms = self.cells.values().map(|times| {
             let totals = times.nanoseconds.iter().filter_map(|round| round.last());
@@ -151,7 +151,8 @@ impl Timings {
             let spread = quantile(&relative, 0.75) - quantile(&relative, 0.25);
             0.93 * spread / (relative.len() as f64).sqrt()
         });
-        errors.fold(0.0, f64::max)
+        // Each estimate is rough, so the largest one would grow with the number of cells.
+        (errors.map(|error| error * error).sum::<f64>() / count.max(1.0)).sqrt()
     }
 
     /// Adds the times to the runs of a timed manifest, and says in each experiment's note how they were measured.

@@ -23,9 +23,9 @@ use crate::workspace::provenance::cpu;
 
 /// The rounds of an experiment with one replicate, whose confidence intervals are over them.
 const ROUNDS_ALONE: u32 = 15;
-/// The most rounds that such an experiment gets on a noisy machine.
-const ROUNDS_IF_NOISY: u32 = 45;
-/// The relative standard error of a time above which the machine counts as noisy.
+/// The most rounds that such an experiment gets on a noisy machine. They at most double the announced time.
+const ROUNDS_IF_NOISY: u32 = 2 * ROUNDS_ALONE;
+/// The relative standard error of the times above which the machine counts as noisy.
 const NOISE: f64 = 0.02;
 /// The rounds of an experiment with several replicates, which only steady each replicate's time.
 const ROUNDS_PER_REPLICATE: u32 = 3;
@@ -326,7 +326,7 @@ mod tests {
         assert_eq!(further(3, 10, 0.1), None);
         assert_eq!(further(15, 1, NOISE), None);
         assert_eq!(further(15, 1, 1.25 * NOISE), Some(8));
-        assert_eq!(further(15, 1, 0.1), Some(30));
-        assert_eq!(further(45, 1, 0.1), None);
+        assert_eq!(further(15, 1, 0.1), Some(15));
+        assert_eq!(further(30, 1, 0.1), None);
     }
 }

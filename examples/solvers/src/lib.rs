@@ -28,10 +28,10 @@ pub static PAPER: Paper = Paper {
     checks: &[],
 };
 
-/// The suboptimality at which a run stops. Smaller values, which rounding errors distort, are recorded as this one.
-const SOLVED: f64 = 1e-10;
+/// The suboptimality at which a run stops. A step of Newton's method from far below it would end in rounding errors.
+const SOLVED: f64 = 1e-8;
 /// The error that the reference value f* may have.
-const REFERENCE_ERROR: f64 = 1e-3 * SOLVED;
+const REFERENCE_ERROR: f64 = 1e-13;
 /// The most steps of the reference solution, which usually needs about ten.
 const REFERENCE_STEPS: usize = 200;
 /// The suboptimality above which a run has diverged. It starts below ln 2.
@@ -94,10 +94,7 @@ impl Experiment for Logistic {
                     ..DIVERGED => None,
                     _ => Some(End::Diverged),
                 };
-                [
-                    ("suboptimality", gap.clamp(SOLVED, f64::INFINITY)),
-                    ("passes", run.oracle.passes()),
-                ]
+                [("suboptimality", gap), ("passes", run.oracle.passes())]
             },
         )
     }

@@ -22,8 +22,9 @@ pub struct Ranking {
 /// The result of a solver that has reached the target.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct Place {
-    /// One more than the number of solvers that are certainly faster.
-    pub rank: u32,
+    /// Its best and its worst possible rank, which differ in a tie. The best is one more than the number of solvers
+    /// that are certainly faster.
+    pub ranks: [u32; 2],
     /// The number of rounds or replicates that it shares with the fastest solver.
     pub pairs: usize,
     /// The median of its time divided by that of the fastest solver, and the ends of its interval.
@@ -100,6 +101,10 @@ impl Ranking {
         let mut places = BTreeMap::new();
         for mut solvers in problems.into_values() {
             solvers.sort_by(|a, b| a.0.total_cmp(&b.0));
+            // Paired ratios are far steadier than the medians of the times, so they choose the fastest solver.
+            let reference = solvers[0].2.clone();
+            let ratio = |times: &Times| median(&measured_ratios(times, &reference));
+            solvers.sort_by(|a, b| ratio(&a.2).total_cmp(&ratio(&b.2)));
             let times: Vec<&Times> = solvers.iter().map(|(.., times)| times).collect();
             for (index, (_, point, _)) in solvers.iter().enumerate() {
                 places.insert(*point, place(&times, index));
@@ -151,20 +156,26 @@ fn method_axis<'a>(spec: &'a ExperimentSpec, points: &[&Axes]) -> Option<&'a str
     }
 }
 
-/// Returns the place of one of a problem's solvers, which are sorted by their times.
+/// Returns the place of one of a problem's solvers, of which the first is the fastest.
 fn place(solvers: &[&Times], index: usize) -> Place {
     let own = solvers[index];
-    let is_faster = |other: &&&Times| interval(own, other, |time| time.possible)[0] > 1.0;
-    let measured = ratios(own, solvers[0], 1.0, |a, b| a.measured / b.measured);
+    let beats = |one: &Times, other: &Times| interval(other, one, |time| time.possible)[0] > 1.0;
+    let faster = solvers.iter().filter(|other| beats(other, own)).count();
+    let slower = solvers.iter().filter(|other| beats(own, other)).count();
+    let measured = measured_ratios(own, solvers[0]);
     let [low, high] = match index {
         0 => [1.0; 2],
         _ => interval(own, solvers[0], |time| time.recorded),
     };
     Place {
-        rank: 1 + solvers[..index].iter().filter(is_faster).count() as u32,
+        ranks: [1 + faster, solvers.len() - slower].map(|rank| rank as u32),
         pairs: measured.len(),
         ratio: [median(&measured), low, high],
     }
+}
+
+fn measured_ratios(one: &Times, other: &Times) -> Vec<f64> {
+    ratios(one, other, 1.0, |a, b| a.measured / b.measured)
 }
 
 /// Returns a ratio for each pair of runs. That of two runs that both did not arrive is `undefined`.
@@ -217,10 +228,10 @@ mod tests {
         (1..=6).map(|round| (round, time(round))).collect()
     }
 
-    fn ranks(solvers: &[Times]) -> Vec<u32> {
+    fn ranks(solvers: &[Times]) -> Vec<[u32; 2]> {
         let solvers: Vec<&Times> = solvers.iter().collect();
         (0..solvers.len())
-            .map(|it| place(&solvers, it).rank)
+            .map(|it| place(&solvers, it).ranks)
             .collect()
     }
 
@@ -228,7 +239,7 @@ mod tests {
     fn the_speed_of_a_round_cancels() {
         let [fast, slow] = [4.0, 5.0].map(|seconds| rounds(seconds, 1.0, 0.0));
         let expected = Place {
-            rank: 2,
+            ranks: [2, 2],
             pairs: 6,
             ratio: [1.25; 3],
         };
@@ -238,14 +249,15 @@ mod tests {
     #[test]
     fn solvers_tie_if_a_checkpoint_or_a_first_call_could_reverse_them() {
         let exact = |seconds| rounds(seconds, 1.0, 0.0);
-        assert_eq!(ranks(&[exact(4.0), exact(4.0), exact(9.0)]), [1, 1, 3]);
+        let tie = [[1, 2], [1, 2], [3, 3]];
+        assert_eq!(ranks(&[exact(4.0), exact(4.0), exact(9.0)]), tie);
+        assert_eq!(ranks(&[exact(4.0), rounds(5.0, 2.0, 0.0), exact(9.0)]), tie);
+        assert_eq!(ranks(&[rounds(4.0, 1.0, 2.0), exact(5.0), exact(9.0)]), tie);
+
+        // A doubtful solver ties with two others, whose own order is certain.
         assert_eq!(
-            ranks(&[exact(4.0), rounds(5.0, 2.0, 0.0), exact(9.0)]),
-            [1, 1, 3]
-        );
-        assert_eq!(
-            ranks(&[rounds(4.0, 1.0, 2.0), exact(5.0), exact(9.0)]),
-            [1, 1, 3]
+            ranks(&[rounds(4.0, 1.0, 100.0), exact(5.0), exact(9.0)]),
+            [[1, 3], [1, 2], [2, 3]]
         );
     }
 }

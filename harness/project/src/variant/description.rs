@@ -1,6 +1,6 @@
 //! Removes from a variant's manifest the text that was written about the paper's own results.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use harness_core::Size;
 use harness_core::manifest::{Claim, ExperimentSpec, Manifest, Piece, Sentence};
@@ -51,11 +51,20 @@ pub(crate) fn mark_as_variant(
     // Only a timed run shows seconds, so its titles and captions stay as declared unless it changes what they describe.
     let is_only_timed =
         request.time.is_some() && !request.is_sweep() && request.with.is_none() && data.is_empty();
+    let is_timed_benchmark = request.time.is_some() && original.paper.is_benchmark;
+    let names = &original.names;
     for spec in &mut manifest.experiments {
         if is_only_timed {
             spec.analysis.clear();
         } else if let Some(original) = original.experiment(&spec.name) {
-            clear_experiment(spec, original, !data.is_empty());
+            // A benchmark is meant for other problems too, so it keeps the titles that name none of the replaced values.
+            let has_data = !data.is_empty();
+            let replaced = replaced_words(spec, original, names, request.size, has_data);
+            let keeps_title = |title: &str| {
+                let title = title.to_lowercase();
+                is_timed_benchmark && !replaced.iter().any(|word| title.contains(word))
+            };
+            clear_experiment(spec, original, has_data, keeps_title);
             replace_captions(spec, original, request.size, keeps_captions);
         }
     }
@@ -123,7 +132,34 @@ fn clear_history(manifest: &mut Manifest, original: &Manifest) {
     }
 }
 
-fn clear_experiment(spec: &mut ExperimentSpec, original: &ExperimentSpec, has_data: bool) {
+/// Returns the axis values that a variant has lost and their display names, in lower case. With the user's data, any
+/// value may stand for something else.
+fn replaced_words(
+    spec: &ExperimentSpec,
+    original: &ExperimentSpec,
+    names: &BTreeMap<String, String>,
+    size: Size,
+    has_data: bool,
+) -> Vec<String> {
+    let mut words = Vec::new();
+    for axis in original.axis_names() {
+        let kept = spec.axis_values(axis, size);
+        let values = original.axis_values(axis, size).into_iter();
+        for value in values.filter(|value| has_data || !kept.contains(value)) {
+            let word = value.to_string();
+            words.extend(names.get(&word).cloned());
+            words.extend([word.replace('-', " "), word]);
+        }
+    }
+    words.iter().map(|word| word.to_lowercase()).collect()
+}
+
+fn clear_experiment(
+    spec: &mut ExperimentSpec,
+    original: &ExperimentSpec,
+    has_data: bool,
+    keeps_title: impl Fn(&str) -> bool,
+) {
     if spec.analysis == original.analysis {
         spec.analysis.clear();
     }
@@ -134,13 +170,16 @@ fn clear_experiment(spec: &mut ExperimentSpec, original: &ExperimentSpec, has_da
 
     for figure in &mut spec.figures {
         let same = original.figures.iter().find(|other| other.id == figure.id);
-        if same.is_some_and(|original| original.title == figure.title) {
+        if same.is_some_and(|original| original.title == figure.title)
+            && !keeps_title(&figure.title)
+        {
             figure.title = format!("{} against {}", figure.y_label, figure.x_label);
         }
     }
     for table in &mut spec.tables {
         let same = original.tables.iter().find(|other| other.id == table.id);
-        if same.is_some_and(|original| original.title == table.title) {
+        if same.is_some_and(|original| original.title == table.title) && !keeps_title(&table.title)
+        {
             table.title = describe_metrics(&spec.descriptions, &table.metrics);
         }
     }

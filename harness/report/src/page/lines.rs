@@ -106,8 +106,10 @@ fn describe_pooling(
     for (words, axes) in [(", at the tuned ", chosen), (", pooled over ", mixed)] {
         let mut axes: Vec<String> = axes.iter().map(|name| medium.axis(name)).collect();
         axes.sort();
-        if !axes.is_empty() {
-            text.extend([words, &axes.join(", ")]);
+        match medium {
+            _ if axes.is_empty() => {}
+            Medium::Screen => text.extend([words, &axes.join(", ")]),
+            Medium::Paper(_) => text.extend([words, &super::text::list(axes)]),
         }
     }
     text

@@ -22,7 +22,8 @@ pub(super) const RATIO: &str = "ratio to fastest";
 /// Returns the stored form of some places.
 pub(super) fn rows(places: BTreeMap<&Axes, Place>) -> impl Iterator<Item = TableRow> {
     places.into_iter().flat_map(|(axes, place)| {
-        let entries = [(RANK, [f64::from(place.rank); 3]), (RATIO, place.ratio)];
+        let [best, worst] = place.ranks.map(f64::from);
+        let entries = [(RANK, [best, best, worst]), (RATIO, place.ratio)];
         entries.map(|(metric, [median, low, high])| TableRow {
             axes: axes.clone(),
             metric: metric.to_owned(),
@@ -34,6 +35,15 @@ pub(super) fn rows(places: BTreeMap<&Axes, Place>) -> impl Iterator<Item = Table
             },
         })
     })
+}
+
+/// Formats a row's rank, as in `2` or `2–3 (tie)`.
+pub(super) fn format_rank(row: &Row) -> String {
+    match row.values.get(RANK) {
+        Some(rank) if rank.low < rank.high => format!("{}–{} (tie)", rank.low, rank.high),
+        Some(rank) => rank.median.to_string(),
+        None => "–".to_owned(),
+    }
 }
 
 /// Formats a ratio as `2.31× [2.10, 2.55]`.
@@ -83,7 +93,7 @@ impl SweepTable {
             // Positive numbers sort like their bits.
             known.map_or(u64::MAX, |it| it.median.to_bits())
         };
-        let key = |row: &Row| (position(row), median(row, RANK), median(row, &target.name));
+        let key = |row: &Row| (position(row), median(row, RATIO), median(row, &target.name));
         table.rows.sort_by_cached_key(key);
         Some(table)
     }
@@ -98,24 +108,10 @@ impl SweepTable {
         self.axes[0].len()
     }
 
-    /// Formats a row's rank, as in `2` or `2 (tie)`.
-    pub(super) fn rank(&self, row: &Row) -> String {
-        let place = |row: &Row| {
-            let problem = self.ranking.as_ref()?.problem_of(&row.axes);
-            Some((row.values.get(RANK)?.median as u32, problem))
-        };
-        let Some(own) = place(row) else {
-            return "–".to_owned();
-        };
-        let equals = self.rows.iter().filter_map(place).filter(|it| *it == own);
-        let tie = if equals.count() > 1 { " (tie)" } else { "" };
-        format!("{}{tie}", own.0)
-    }
-
     /// Explains the times, the ratios and the ranks.
     pub(super) fn explain_ranks(&self, medium: Medium<'_>) -> String {
-        let ranks = self.rows.iter().filter_map(|row| row.values.get(RANK));
-        let Some(pairs) = ranks.map(|rank| rank.n).max() else {
+        let mut ranks = self.rows.iter().filter_map(|row| row.values.get(RANK));
+        let Some(pairs) = ranks.clone().map(|rank| rank.n).max() else {
             return "No solver reached the target.".to_owned();
         };
         let unit = if self.is_over_rounds() {
@@ -130,7 +126,7 @@ impl SweepTable {
                 + &self.explain_brackets(median_is_bounded(pairs, LEVEL), medium)
         };
         text += " A ratio's brackets also allow for an arrival between two checkpoints.";
-        if self.rows.iter().any(|row| self.rank(row).ends_with(')')) {
+        if ranks.any(|rank| rank.low < rank.high) {
             text += " Solvers tie if noise, the checkpoints or unattributed time could reverse their order.";
         }
         text

@@ -213,7 +213,7 @@ impl SweepTable {
         })];
         columns.extend(shared.iter().map(|axis| self.axis_column(axis, medium)));
         if self.is_ranked {
-            columns.push(self.column("rank", |row| self.rank(row)));
+            columns.push(self.column("rank", ranking::format_rank));
         }
         columns.push(self.column("run", |row| row.side.clone()));
         columns.extend(differing.iter().map(|axis| self.axis_column(axis, medium)));

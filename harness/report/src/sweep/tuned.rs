@@ -17,6 +17,8 @@ pub struct TunedAxes {
     /// The grid points with the smallest and the largest number of each axis.
     edges: BTreeMap<String, BTreeSet<Axes>>,
     pub(super) metric: String,
+    /// Whether the metric is the cost of a target, which has no final value.
+    is_cost: bool,
     larger_is_better: bool,
     pilots: u32,
 }
@@ -50,6 +52,7 @@ impl TunedAxes {
         (!axes.is_empty()).then(|| Self {
             edges: axes.into_iter().map(edges_of).collect(),
             metric: tuning.metric.clone(),
+            is_cost: spec.is_target(&tuning.metric),
             larger_is_better: tuning.larger_is_better,
             pilots: tuning.pilots(size),
         })
@@ -122,17 +125,17 @@ impl TunedAxes {
         } else {
             "hyperparameters".to_owned()
         };
-        let best = if self.larger_is_better {
-            "highest"
-        } else {
-            "lowest"
+        let best = match (self.larger_is_better, self.is_cost) {
+            (true, _) => "highest final",
+            (false, false) => "lowest final",
+            (false, true) => "lowest",
         };
         let runs = match self.pilots {
             1 => "a separate run".to_owned(),
             pilots => format!("{pilots} separate runs"),
         };
         format!(
-            "Each {unit} has the {axes} that gave the {best} final {} in {runs}",
+            "Each {unit} has the {axes} that gave the {best} {} in {runs}",
             medium.metric(&self.metric)
         )
     }

@@ -2,7 +2,7 @@
 
 use std::fs;
 
-use super::refusal;
+use super::{refusal, report};
 use crate::own_programs::Folder;
 use crate::world::{files, json};
 
@@ -28,6 +28,14 @@ id = "loss"
 title = "My curves"
 caption = "My caption."
 x = "seconds"
+y = "loss"
+series = "method"
+panels = "data"
+
+[[experiment.figures]]
+id = "steps"
+title = "Dense and sparse data"
+x = "step"
 y = "loss"
 series = "method"
 panels = "data"
@@ -93,11 +101,11 @@ fn each_problem_has_a_ranking_with_ties_that_leads_the_page_and_the_export() {
         &[
             "data=sparse method=stuck was timed at 40 ms, but a first call took 900 ms more",
             "dense 1 tuned 2 10.0 ms 1.00× 10",
-            "dense 2 (tie) plain 20.0 ms 2.00× 10",
-            "dense 2 (tie) twin 20.0 ms 2.00× 10",
+            "dense 2–3 (tie) plain 20.0 ms 2.00× 10",
+            "dense 2–3 (tie) twin 20.0 ms 2.00× 10",
             "dense 4 restarted 50.0 ms 5.00× 10",
             "dense – stuck not reached –",
-            "sparse 1 (tie) plain",
+            "sparse 1–2 (tie) plain",
             "sparse 4 tuned 2 80.0 ms 4.00×",
             "15 paired rounds",
             "Seconds from different runs cannot be compared",
@@ -129,19 +137,24 @@ fn each_problem_has_a_ranking_with_ties_that_leads_the_page_and_the_export() {
     assert!(!read("main.tex").contains("running_time"));
     assert_in_order(
         &read("tables/solve_ranking.tex"),
-        &["dense & 1 & tuned", "\\midrule sparse & 1 (tie)"],
+        &[
+            "dense & 1 & tuned",
+            "\\midrule sparse & 1–2 (tie)",
+            "\\end{tabular}",
+            "15 paired rounds",
+            "Seconds are",
+        ],
     );
     assert!(read("figures/solve-loss.tex").contains("15 runs"));
     assert_in_order(
         &read("tables/solve-running-time.tex"),
         &["My times.", "& needed \\\\"],
     );
+    let figure = read("figures/solve-loss.tex");
+    assert!(figure.contains("My curves. My caption.") && !figure.contains("Seconds are"));
     assert_in_order(
-        &read("figures/solve-loss.tex"),
-        &[
-            "My curves. My caption.",
-            "separate run: 2 for dense, tuned; 2 for sparse, tuned.",
-        ],
+        &read("figures/solve-steps.tex"),
+        &["lowest steps needed in a separate run: 2 for dense, tuned; 2 for sparse, tuned."],
     );
 }
 
@@ -158,6 +171,16 @@ fn another_dataset_keeps_every_solver_and_the_json_has_their_places() {
 
     let run = folder.succeed(&["run", "--time=1", "--set", "data=other", "--json"]);
     let run = json(&run);
+    let page = folder
+        .path()
+        .join(report(&run))
+        .join("experiments/solve.md");
+    let page = fs::read_to_string(page).expect("a page");
+    assert!(
+        page.contains("My curves") && !page.contains("Dense and sparse"),
+        "{page}"
+    );
+
     let rows = run["papers"][0]["table"].as_array().expect("a table");
     let times = rows.iter().filter(|row| row["metric"] == "needed");
     let ranks: Vec<_> = times.map(|row| row["rank"].as_u64()).collect();

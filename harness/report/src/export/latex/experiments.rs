@@ -54,11 +54,13 @@ impl Document {
             }
             for figure in &spec.figures {
                 let stem = file_stem(&spec.name, &figure.id);
-                if let Some(plot) = plots.remove(&stem) {
+                if let Some(mut plot) = plots.remove(&stem) {
+                    let is_leading = ranking.is_some() && spec.draws_time(figure);
+                    plot.has_large_panels |= is_leading;
                     let rows = &results.report.figures[&stem];
                     let caption = experiment.figure_caption(figure, &plot, rows) + note;
                     self.plot(&stem, &LinePlot::new(&caption, plot));
-                    if ranking.is_some() && spec.draws_time(figure) {
+                    if is_leading {
                         self.lead_with_last();
                     }
                 }
@@ -85,21 +87,36 @@ impl Experiment<'_> {
         let curve = results.manifest.curve_of_figure(figure);
         let published =
             curve.map(|it| results.describe_curve(it, published_marks(plot)).join(" ") + ".");
+        // The ranking above it has the tuned values.
+        let follows_ranking = self.is_ranked() && spec.draws_time(figure);
+        let tuned = self.tuned_values(figure).filter(|_| !follows_ranking);
         sentences([
             title(&plot.title),
             with_formulas(fill_in_caption(results, &figure.caption).trim()),
             explain_lines(results, spec, figure, rows, Medium::Paper(self.names)),
             published.unwrap_or_default(),
-            self.tuned_values(figure).unwrap_or_default(),
+            tuned.unwrap_or_default(),
             self.fixed_settings(&self.selected(figure)),
             self.note_on_time(spec.draws_time(figure)),
         ])
     }
 
-    /// Returns the experiment's note for a caption of times, because it says what they include and names the processor.
+    fn is_ranked(&self) -> bool {
+        self.sweep.iter().any(|it| it.ranked().is_some())
+    }
+
+    /// Returns the experiment's note, which says what its times include and names the processor.
+    fn note(&self) -> String {
+        with_formulas(self.spec.note.as_deref().unwrap_or_default())
+    }
+
+    /// Returns the note for a caption of times, unless a ranking has it already.
     fn note_on_time(&self, shows_time: bool) -> String {
-        let note = self.spec.note.as_deref().filter(|_| shows_time);
-        note.map(with_formulas).unwrap_or_default()
+        if shows_time && !self.is_ranked() {
+            self.note()
+        } else {
+            String::new()
+        }
     }
 
     /// Says how a figure's curves were tuned, and which values were chosen.
@@ -196,6 +213,9 @@ impl Experiment<'_> {
                 let described = list(others.iter().map(|metric| {
                     let mut targets = self.spec.targets.iter();
                     match targets.find(|target| target.name == *metric) {
+                        Some(other) if condition(other) == goal => {
+                            format!("the {} to the same target", other.unit)
+                        }
                         Some(other) => format!("the {} until {}", other.unit, condition(other)),
                         None => describe_metrics(&self.spec.descriptions, from_ref(metric)),
                     }
@@ -205,22 +225,20 @@ impl Experiment<'_> {
         };
         let caption = sentences([
             title(&format!("Solvers ranked by their time until {goal}")),
-            columns,
-            ranked.explain(medium),
             self.fixed_settings(&Axes::new()),
-            self.note_on_time(true),
         ]);
         let mut rows = ranked.cells(&ranked.metrics, medium);
         let header = rows.remove(0);
         let mut table = table(&caption, header, ranked.axis_count(), rows);
         table.group_columns = ranked.problem_axis_count();
+        table.note = sentences([ranked.explain(medium), columns, self.note()]);
         Some(table)
     }
 
     /// Returns the declared tables by file name, and the sweep's own if none of them is the same.
     fn tables(&self) -> Vec<(String, Table)> {
         let mut tables = Vec::new();
-        let mut has_whole_sweep = self.sweep.iter().any(|it| it.ranked().is_some());
+        let mut has_whole_sweep = self.is_ranked();
         let added = self.spec.table_of_times().map(|table| &table.id);
         for spec in &self.spec.tables {
             let stem = file_stem(&self.spec.name, &spec.id);

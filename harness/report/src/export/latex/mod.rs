@@ -90,6 +90,8 @@ impl Document {
              \\usepackage[a4paper,margin=2.5cm]{{geometry}}\n\
              \\IfFileExists{{lmodern.sty}}{{\\usepackage{{lmodern}}}}{{}}\n\
              \\input{{preamble}}\n\
+             % Tables and figures may fill a page.\n\
+             \\renewcommand{{\\textfraction}}{{0}}\n\
              \\begin{{document}}\n\
              \\section*{{{}}}\n\
              {inputs}\

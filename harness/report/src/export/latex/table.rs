@@ -32,6 +32,8 @@ pub struct Table {
     pub(super) is_wide: bool,
     /// The number of first columns in which a change gets a rule.
     pub(super) group_columns: usize,
+    /// The small print below it.
+    pub(super) note: String,
 }
 
 impl Table {
@@ -51,6 +53,7 @@ impl Table {
             rows: Vec::new(),
             is_wide: false,
             group_columns: 0,
+            note: String::new(),
         }
     }
 
@@ -76,6 +79,11 @@ impl Table {
             ("table", "htbp")
         };
 
+        let note = match text::escape_with_code_spans(&self.note) {
+            note if note.is_empty() => note,
+            note => format!("\\par\\smallskip\n\\parbox{{\\linewidth}}{{\\footnotesize {note}}}\n"),
+        };
+
         let mut source = String::new();
         for (index, rows) in self.floats().into_iter().enumerate() {
             let _ = write!(
@@ -83,7 +91,7 @@ impl Table {
                 "\\begin{{{float}}}[{placement}]\n\\centering\\small\n{}\\smallskip\n\
                  \\resizebox{{\\ifdim\\width>\\linewidth\\linewidth\\else\\width\\fi}}{{!}}{{%\n\
                  \\begin{{tabular}}{{{layout}}}\n\\toprule\n{}\\midrule\n{}\\bottomrule\n\
-                 \\end{{tabular}}}}\n\\end{{{float}}}\n",
+                 \\end{{tabular}}}}\n{note}\\end{{{float}}}\n",
                 caption(&self.caption, label, index),
                 Self::line(&self.header),
                 self.body(&self.rows[rows]),

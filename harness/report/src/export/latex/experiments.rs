@@ -196,7 +196,16 @@ impl Experiment<'_> {
         if fixed.is_empty() {
             return String::new();
         }
-        let settings = fixed.iter().map(|(axis, it)| self.names.setting(axis, it));
+        let settings = fixed.iter().map(|(axis, value)| {
+            let (text, typed) = (self.names.setting(axis, value), self.names.value(value));
+            match value.as_f64() {
+                // A paper writes 10⁻⁷ for 1e-7.
+                Some(number) if typed.contains('e') => {
+                    text.replace(&typed, &significant(number, 9))
+                }
+                _ => text,
+            }
+        });
         format!("Fixed: {}.", settings.collect::<Vec<_>>().join(", "))
     }
 

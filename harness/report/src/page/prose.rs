@@ -7,11 +7,13 @@ use super::words::fill_in_numbers;
 use crate::results::Results;
 use crate::templates::escape_markdown;
 
+/// The heading of the section that `against-baseline` opens.
+const COMPARISON_HEADING: &str = "## Against other methods";
+
 /// The Markdown of a paper's page, with the numbers of its report.
 pub(super) struct Prose {
     /// The sentences of `result` that have their numbers.
     pub(super) result: String,
-    pub(super) against_baseline: Option<String>,
     pub(super) why: Vec<Part>,
     /// The part of `discussion` before its first section.
     remarks: Vec<Part>,
@@ -114,14 +116,16 @@ impl Results<'_> {
             has_gaps: against_baseline.is_none() && !explanation.against_baseline.is_empty(),
         };
         let limits = &explanation.limits;
-        let discussion = filler.placed_blocks(&explanation.discussion);
+        let mut discussion = filler.placed_blocks(&explanation.discussion);
+        if let Some(text) = against_baseline {
+            insert_comparison(&mut discussion, text);
+        }
         let first_section = discussion
             .iter()
             .position(|block| block.level == 2 && block.text.is_some());
         let (remarks, sections) = discussion.split_at(first_section.unwrap_or(discussion.len()));
         Prose {
             result: result.join(" "),
-            against_baseline: against_baseline.as_deref().map(escape_markdown),
             why: parts(&filler.placed_blocks(&explanation.why)),
             remarks: parts(remarks),
             sections: parts(sections),
@@ -210,6 +214,20 @@ struct Filled {
     text: Option<String>,
     /// The table or figure that the block places instead of having a text.
     placement: Option<Placement>,
+}
+
+/// Puts the comparison with other methods first in its section, which is appended if the text lacks it.
+fn insert_comparison(blocks: &mut Vec<Filled>, text: String) {
+    let block = |level, text| Filled {
+        level,
+        text: Some(text),
+        placement: None,
+    };
+    let is_heading = |block: &Filled| block.text.as_deref() == Some(COMPARISON_HEADING);
+    match blocks.iter().position(is_heading) {
+        Some(index) => blocks.insert(index + 1, block(0, text)),
+        None => blocks.extend([block(2, COMPARISON_HEADING.to_owned()), block(0, text)]),
+    }
 }
 
 /// Leaves out the lines that introduce a missing block, and the headings of sections that have lost everything.

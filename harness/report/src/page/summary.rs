@@ -63,7 +63,6 @@ pub(super) fn summary_view(results: &Results<'_>, origin: &Origin) -> Value {
     context! {
         result,
         answer => results.page_answer(),
-        against_baseline => text.against_baseline.as_ref().filter(|_| !is_contradicted),
         failures => (!is_described).then(|| escape_markdown(&conclusion.failures())),
         is_contradicted,
         is_scope_first => conclusion.answer == Holds::NotTestedAsPublished,

@@ -25,7 +25,6 @@ pub(super) fn trust(results: &Results<'_>, limits: &[String]) -> Vec<String> {
 
     let changes = [
         revisions(results),
-        misreadings(&conclusion),
         loosenings(results, &conclusion),
         demotions(results, &conclusion),
         repetitions(results),
@@ -87,13 +86,6 @@ fn revisions(results: &Results<'_>) -> Option<String> {
     Some(format!(
         "We changed {subject} came out, which can make a pass easier."
     ))
-}
-
-fn misreadings(conclusion: &Conclusion) -> Option<String> {
-    let ids = conclusion.misread.iter();
-    let links = list(ids.map(|id| format!("[{id}](claims/{id}.md)")));
-    (!links.is_empty())
-        .then(|| format!("We had misread the paper in {links}, and now test what it says instead."))
 }
 
 fn loosenings(results: &Results<'_>, conclusion: &Conclusion) -> Option<String> {

@@ -64,7 +64,7 @@ impl Results<'_> {
             return Some(counts.replacen("We", "At full size, we", 1));
         }
         let figures = self.repeated_figures();
-        let counts = count_agreements(&figures, |sources| format!(" ({})", list(sources)));
+        let counts = count_agreements(&figures);
         match &figures[..] {
             [] => None,
             [only] => Some(format!(
@@ -115,6 +115,7 @@ impl Results<'_> {
             self.shown_result(&it)
         });
         let settings = match (&curve.inferred, &curve.fitted) {
+            _ if result.contains(Agreement::Fitted.name()) => "",
             (_, Some(_)) => " We fitted settings to them.",
             (Some(_), None) => " We inferred settings that it does not state.",
             (None, None) => "",
@@ -425,20 +426,15 @@ pub(crate) fn noun(figures: &[RepeatedFigure<'_>]) -> &'static str {
     }
 }
 
-/// Counts figures by result, as in `2 matched and 1 missed`. `detail` follows each count, and receives its sources.
-pub(crate) fn count_agreements(
-    figures: &[RepeatedFigure<'_>],
-    detail: impl Fn(Vec<&str>) -> String,
-) -> String {
+/// Counts figures by result, as in `2 matched and 1 missed`.
+pub(crate) fn count_agreements(figures: &[RepeatedFigure<'_>]) -> String {
     let counts = |is_earlier: bool| {
         list(Agreement::ALL.into_iter().filter_map(|agreement| {
             let alike = figures
                 .iter()
                 .filter(|it| (it.agreement, it.is_earlier) == (agreement, is_earlier));
-            let sources: Vec<&str> = alike.map(|it| it.source).collect();
-            let count = sources.len();
-            (count > 0)
-                .then(|| format!("{count} {}{}", predicate(agreement, count), detail(sources)))
+            let count = alike.count();
+            (count > 0).then(|| format!("{count} {}", predicate(agreement, count)))
         }))
     };
     match [false, true].map(counts) {

@@ -219,7 +219,7 @@ fn a_comparison_does_not_hide_that_its_test_failed() {
     let mut results = results(&manifest, Size::Quick);
     results.claims[2].finding.verdict = Verdict::NotReproduced;
     let [page, _] = pages(&results, None);
-    let warning = "**Against other methods.** ⚠️ A test of this comparison failed. Yes, by ";
+    let warning = "## Against other methods\n\n⚠️ A test of this comparison failed. Yes, by ";
     assert!(page.contains(warning), "{page}");
 }
 
@@ -422,14 +422,20 @@ fn a_sheet_starts_with_a_failure_and_omits_a_stale_report() {
 }
 
 #[test]
-fn the_box_answers_both_questions() {
-    let keys = "against-baseline = \"No. Its slope was {C1.slope[method=sgd, data=iris]}.\"";
-    let [page, _] = pages(&results(&manifest(keys), Size::Quick), None);
-    let second = ".**\n>\n> **Against other methods.** No. Its slope was −1";
-    assert!(
-        page.contains("> ✅ **Does it hold? Yes") && page.contains(second),
-        "{page}"
-    );
+fn the_comparison_opens_its_section() {
+    let comparison = "against-baseline = \"Its slope was {C1.slope[method=sgd, data=iris]}.\"";
+    let discussion = r#"discussion = "First.\n\n## Against other methods\n\nDetails.""#;
+    for (keys, next) in [
+        (comparison.to_owned(), "## How far to trust this"),
+        (format!("{comparison}\n{discussion}"), "Details."),
+    ] {
+        let [page, _] = pages(&results(&manifest(&keys), Size::Quick), None);
+        let (before, section) = page.split_once("\n## Against other methods\n\n").unwrap();
+        let paragraphs: Vec<&str> = section.split("\n\n").collect();
+        assert!(!before.contains("Its slope was"), "{page}");
+        assert!(paragraphs[0].starts_with("Its slope was −1"), "{page}");
+        assert_eq!(paragraphs[1], next);
+    }
 }
 
 #[test]

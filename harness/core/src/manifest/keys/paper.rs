@@ -90,7 +90,7 @@ pub(in crate::manifest) static STATEMENT: Form = Form {
         optional("setting", Words(&["authors", "ours"]), "`authors`: their own experiment or \
             construction, in every deciding test; `ours`: a problem that we chose, or hyperparameters that they did not state.", "\"authors\"").or("ours"),
         optional("authors-claims", OneOrMore(&Line), "Those of its claims that repeat the authors' own experiment, if the \
-             `setting` is ours because of the others. The README's limits count such statements.", "\"C1\""),
+             `setting` is ours because of the others. The index counts such statements.", "\"C1\""),
         optional("published", Line, "The authors' number or rate, for the evidence page.", "\"97.8 %\""),
         optional("measured", OneOrMore(&Text), "Short phrases with our numbers in braces, each omitted at sizes that \
              lack one of its numbers.", "\"{C2.accuracy:%}\""),

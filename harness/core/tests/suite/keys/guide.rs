@@ -52,11 +52,12 @@ The short page shows, in this order:
 | Part | Keys |
 |---|---|
 | The introduction | `intro` |
-| The box | the computed answer, `result`, `scope` and the reservations of a Yes, then `against-baseline` |
+| The box | the computed answer, `result`, `scope` and the reservations of a Yes |
 | The first figure | `lead`, with its `title` and `caption` below it |
 | The method | `method-heading`, `pseudocode` and `symbols` |
 | Why it works | `why` |
 | What we found | `discussion`, with `figures` and a table of each statement's `says` and `measured` |
+| Against other methods | `against-baseline`, and then the part of `discussion` under this heading |
 | How far to trust this | `trust`, a generated sentence on the `basis`, `limits`, and generated sentences on the revisions, the confirmation and the held-out problems |
 | Try it | `try` |
 

@@ -41,7 +41,13 @@ impl Project {
         if self.has_paper(CORE) || !slugs.iter().any(|slug| slug == CORE) {
             return Ok(slugs.to_vec());
         }
-        let papers = self.load(&[])?.into_iter();
+        // Unlike `core_slugs`, loading reports a damaged manifest instead of leaving its paper out.
+        let candidates = self.papers().iter().filter(|paper| {
+            let text = fs::read_to_string(self.manifest_file(paper.slug));
+            text.map_or(true, |text| text.contains("featured"))
+        });
+        let candidates: Vec<String> = candidates.map(|paper| paper.slug.to_owned()).collect();
+        let papers = self.load(&candidates)?.into_iter();
         let core = papers.filter(|loaded| loaded.manifest.paper.featured.is_some());
         let mut expanded: Vec<String> = core.map(|loaded| loaded.paper.slug.to_owned()).collect();
         if expanded.is_empty() {

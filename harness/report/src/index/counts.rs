@@ -25,6 +25,10 @@ pub(super) fn counts(papers: &[&Results<'_>], before_reading: &BeforeReading) ->
         .clone()
         .map(|judged| &judged.statement)
         .filter(|one| one.setting == Some(Setting::Authors) || !one.authors_claims.is_empty());
+    let with_own_tests = as_published.clone().filter(|one| {
+        let is_own = |id: &String| !one.authors_claims.contains(id);
+        one.setting != Some(Setting::Authors) && one.claims.iter().any(is_own)
+    });
 
     let resting_on = |basis: Basis| {
         let all = papers.iter().map(|results| sources(results.manifest));
@@ -44,13 +48,14 @@ pub(super) fn counts(papers: &[&Results<'_>], before_reading: &BeforeReading) ->
     context! {
         figures => figures.len(),
         figure_noun => noun(&figures),
-        figure_results => count_agreements(&figures, |_| String::new()),
+        figure_results => count_agreements(&figures),
         papers => papers.len(),
         full_texts => resting_on(Basis::FullText),
         read_later => before_reading.counts(papers),
         recalled => resting_on(Basis::Recalled),
         results => statements.count(),
         tested => tested.count(),
+        with_own_tests => with_own_tests.count(),
         as_published => as_published.count(),
         compared => matches.len(),
         matched => matches.iter().filter(|is_matched| **is_matched).count(),
@@ -116,11 +121,9 @@ fn problems(papers: &[&Results<'_>]) -> Value {
     let mut all = Summary::new(&[], &[], None);
     all.entries = held_out.flat_map(|summary| summary.entries).collect();
     all.entries.retain(|entry| !entry.runs.is_empty());
-    let entries = || all.entries.iter();
     context! {
         problems => all.entries.len(),
-        passed => entries().filter(|one| one.outcome() == Some(Verdict::Reproduced)).count(),
-        failed => entries().filter(|one| one.has_failed()).count(),
+        failed => all.entries.iter().filter(|one| one.has_failed()).count(),
         outcomes => all.counts(),
     }
 }

@@ -150,12 +150,15 @@ misread = { source = "Lemma 2", because = "The lemma bounds the mean.", successo
         let earlier = BeforeReading::parse("before.csv".as_ref(), table.as_bytes()).unwrap();
         PaperList::new(&entries, &seeds).compared_with(earlier)
     };
-    let limits = list("Perhaps").limits().unwrap();
-    let counts =
-        "0 of 2 passed and 1 of 1 failed main tests had misread the paper, and changed 1 answer.";
-    assert!(limits.contains(counts), "{limits}");
+    let index = list("Perhaps").overview(Overview::Index).unwrap();
+    let counts = "0 of 2 passed and 1 of 1 failed main tests had misread the paper. Since then, 1 answer changed.";
+    assert!(index.contains(counts), "{index}");
     let same = list(results(&read).conclusion().answer.name());
-    assert!(same.limits().unwrap().contains("changed 0 answers"));
+    assert!(
+        same.overview(Overview::Index)
+            .unwrap()
+            .contains("0 answers changed")
+    );
 
     let table = same.overview(Overview::Papers).unwrap();
     assert!(table.contains("(`descent`)") && table.contains("(`unread`, *text not read*)"));

@@ -53,8 +53,9 @@ pub static CLAIM: Form = Form {
              become notes. Papers have only the last two.", "\"unequal-steps\""),
         optional("source", Text, "Where the paper states it.", "\"Theorem 1\""),
         SHEET,
-        optional("kind", Words(&["headline", "secondary", "finding", "self-test"]), "Its \
-             [kind](methodology.md#8-a-papers-answer); `headline` is a main claim.", "\"headline\"").or("secondary"),
+        optional("kind", Words(&["headline", "secondary", "finding", "self-test"]), "A `headline` (main) \
+             claim tests a statement of the paper, and a `secondary` one a smaller result. A `finding` tests our own question, and a \
+             `self-test` our code.", "\"headline\"").or("secondary"),
         optional("basis", BASIS, "The source of the statement.", "\"abstract\"")
             .or("that of the paper"),
         TOLERANCE,

@@ -77,7 +77,7 @@ pub(in crate::manifest) static PUBLISHED: Form = Form {
 /// `[[statement]]`.
 pub(in crate::manifest) static STATEMENT: Form = Form {
     title: "[[statement]]",
-    description: "One of up to five statements from the abstract, which decide the paper's answer. Choose them \
+    description: "One of up to five results of the paper, which decide the paper's answer. Choose them \
            before you compute it. With statements and any of `result`, `why`, `discussion` and `answers`, the tables of claims move to `evidence.md`.",
     keys: &[
         required("says", Text, "What the paper says.", "\"Top-k SGD converges.\""),

@@ -1,4 +1,4 @@
-//! One entry of the gradient as a function of the sample, for the page's first figure.
+//! One entry of the gradient as a function of the sample, for the page's figure of the interpolation.
 
 use std::iter::once;
 

@@ -3,7 +3,8 @@
 //! `iterates` takes the steps in the experiments `condition`, `accelerations` and `catalyst`,
 //! where LPI-AGD also calls [`interpolated_gradient`]. An edit of either can change the paper's rates.
 //! Those runs use optimised weights, because the last bits of [`grid_weights`] depend on the
-//! processor; it draws only the page's first figure. For many samples, use [`LpiGd`](super::LpiGd).
+//! processor; it draws only the page's figure of the interpolation. For many samples, use
+//! [`LpiGd`](super::LpiGd).
 
 use std::iter::repeat_with;
 

@@ -1,4 +1,4 @@
-//! The three series of the page's first figure.
+//! The three series of the page's figure of the interpolation.
 
 use harness_testkit::near;
 

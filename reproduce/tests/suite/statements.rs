@@ -553,7 +553,7 @@ fn the_core_answers_keep_the_conditions_of_their_numbers() {
     assert_line("reports", "`sparsified-sgd`)<br>", &["with reservations."]);
     assert_line(
         "reports/paper/mspd",
-        "Against other methods.",
+        "We trained linear classifiers",
         &["variant", "except in the shortest runs", "exact diffusion"],
     );
     assert_line(

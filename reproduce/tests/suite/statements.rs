@@ -564,7 +564,7 @@ fn the_core_answers_keep_the_conditions_of_their_numbers() {
     assert_line(
         "reports/paper/sparsified-sgd",
         "Does it hold?",
-        &["and lagged at", "less than one point", "harder cases"],
+        &["at a density of 10", "slower at 0.1", "large network"],
     );
 }
 

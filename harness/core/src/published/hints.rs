@@ -48,7 +48,15 @@ fn with_factor(curve: &Curve, comparisons: &[Comparison]) -> Option<(Hint, Curve
     let pairs = comparisons.iter().zip(&curve.published.points);
     let tested = pairs.filter(|(it, _)| it.gap.is_ok());
     let ratios = tested.map(|(it, point)| it.ours / point.y);
-    let factor = median(&ratios.filter(|it| it.is_finite()).collect::<Vec<_>>());
+    let ratios: Vec<f64> = ratios.filter(|it| it.is_finite()).collect();
+    let factor = median(&ratios);
+    // A wide band can admit a factor although the curves cross.
+    if ratios
+        .iter()
+        .any(|ratio| (ratio - 1.0) * (factor - 1.0) < 0.0)
+    {
+        return None;
+    }
 
     let mut changed = curve.clone();
     for point in &mut changed.published.points {

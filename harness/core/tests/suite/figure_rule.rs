@@ -201,3 +201,21 @@ fn hints_name_a_factor_or_a_shift_only_if_it_explains_every_point() {
     assert_eq!(hints_for(|x| 8.0 / (x + 1.0)), [Hint::Factor(0.125)]);
     assert_eq!(hints_for(|x| x), []);
 }
+
+#[test]
+fn curves_that_cross_differ_by_no_constant_factor() {
+    let has_factor = |ratios: [f64; 4]| {
+        let points = [1_u32, 2, 3, 4].map(|x| {
+            (
+                f64::from(x),
+                1.0 / f64::from(1_u32 << x) / ratios[x as usize - 1],
+            )
+        });
+        let mut curve = compared(LOG, &points, vec![halving(1..=4)]);
+        curve.reading_error = Some(Tolerance::Factor(2.0));
+        let hints = hints(&curve, points.len());
+        hints.iter().any(|hint| matches!(hint, Hint::Factor(_)))
+    };
+    assert!(has_factor([1.5, 1.5, 2.6, 1.1]));
+    assert!(!has_factor([1.5, 1.5, 2.6, 0.9]));
+}

@@ -132,10 +132,8 @@ pub(super) fn unconfirmed_failures<'a>(
                 .filter_map(|it| it.last().copied())
                 .collect();
             // In a row that is known to fail, only a test that had passed is news.
-            if ids
-                .iter()
-                .any(|id| second(id) == Some(Verdict::NotReproduced))
-            {
+            let mut all = lineages.iter().flatten();
+            if all.any(|id| second(id) == Some(Verdict::NotReproduced)) {
                 ids.retain(|id| second(id) == Some(Verdict::Reproduced));
             }
             ids

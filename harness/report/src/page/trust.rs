@@ -175,18 +175,32 @@ fn tested_problems(results: &Results<'_>, conclusion: &Conclusion, summary: &Sum
         .entries
         .iter()
         .filter_map(|entry| entry.declared.as_ref());
-    let tests = problems.flat_map(|problem| &problem.tests);
     // A claim that decides several rows vouches for only one of them, preferably the central one.
-    let tested = tests.filter_map(|test| {
-        let statements = results.manifest.statements.iter().filter(|statement| {
-            let lineages = statement.lineages();
-            lineages.concat().contains(&test.claim.as_str())
-        });
-        statements.min_by_key(|statement| !statement.is_central)
-    });
-    let tested: Vec<&Statement> = tested.collect();
+    let statement_of = |claim: &str| {
+        let statements = results.manifest.statements.iter();
+        statements
+            .filter(|statement| statement.lineages().concat().contains(&claim))
+            .min_by_key(|statement| !statement.is_central)
+    };
+    let mut tested: Vec<&Statement> = Vec::new();
+    let mut has_others = false;
+    for problem in problems {
+        let before = tested.len();
+        tested.extend(
+            problem
+                .tests
+                .iter()
+                .filter_map(|test| statement_of(&test.claim)),
+        );
+        has_others |= tested.len() == before;
+    }
+
     let is_tested = |judged: &JudgedStatement| tested.iter().any(|one| **one == judged.statement);
-    let mut subject = rows(conclusion, is_tested).unwrap_or_else(|| "other results".to_owned());
+    let mut subject = match rows(conclusion, is_tested) {
+        Some(rows) if has_others => format!("{rows} or results outside the table"),
+        Some(rows) => rows,
+        None => "other results".to_owned(),
+    };
     if summary.has_stand_ins {
         subject.insert_str(0, "our substitutes for ");
     }

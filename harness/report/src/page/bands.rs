@@ -27,8 +27,9 @@ pub(super) fn band_chart(
     }
     let panels = shown.panels.filter(|axis| series.contains(axis));
     series.retain(|axis| Some(axis) != panels.as_ref());
+    let [origin, _] = results.origin_of_points();
     let figure = Figure {
-        title: format!("{} of the paper, and our band", declared.source),
+        title: format!("{} of {origin}, and our band", declared.source),
         x: declared.data.x.clone(),
         y: source.metric.to_owned(),
         x_label: match &declared.data.x {

@@ -10,6 +10,7 @@ use harness_core::{Size, grid};
 
 use super::{Agreement, ComparedPoint, RepeatedCurve, RepeatedFigure};
 use crate::figure::label_in;
+use crate::index::counts::is_unread;
 use crate::names::Names;
 use crate::number::significant;
 use crate::page::text::list;
@@ -65,10 +66,11 @@ impl Results<'_> {
         }
         let figures = self.repeated_figures();
         let counts = count_agreements(&figures);
+        let [_, owner] = self.origin_of_points();
         match &figures[..] {
             [] => None,
             [only] => Some(format!(
-                "We repeated the paper's {}, and it {}{}.",
+                "We repeated {owner} {}, and it {}{}.",
                 only.source,
                 predicate(only.agreement, 1),
                 if only.is_earlier {
@@ -78,10 +80,19 @@ impl Results<'_> {
                 }
             )),
             _ => Some(format!(
-                "We repeated {} of the paper's {}: {counts}.",
+                "We repeated {} of {owner} {}: {counts}.",
                 figures.len(),
                 noun(&figures)
             )),
+        }
+    }
+
+    /// Names the origin of the published points, and its possessive. Without the text, they come from a talk or code.
+    pub(crate) fn origin_of_points(&self) -> [&'static str; 2] {
+        if is_unread(self.manifest) {
+            ["the authors", "the authors'"]
+        } else {
+            ["the paper", "the paper's"]
         }
     }
 
@@ -117,12 +128,13 @@ impl Results<'_> {
         let settings = match (&curve.inferred, &curve.fitted) {
             _ if result.contains(Agreement::Fitted.name()) => "",
             (_, Some(_)) => " We fitted settings to them.",
-            (Some(_), None) => " We inferred settings that it does not state.",
+            (Some(_), None) => " We inferred some settings.",
             (None, None) => "",
         };
+        let [origin, _] = self.origin_of_points();
         [
-            format!("{subject} from the paper.{settings}"),
-            format!("{} of the paper: {result}", curve.source),
+            format!("{subject} from {origin}.{settings}"),
+            format!("{} of {origin}: {result}", curve.source),
         ]
     }
 

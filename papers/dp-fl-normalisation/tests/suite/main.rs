@@ -311,6 +311,7 @@ fn nonsense_is_refused_by_name() {
             ("condition", &[0.0, 1.5]),
             ("local-steps", &[0.0, 1001.0]),
             ("distance", &[0.0, -1.0]),
+            ("offset", &[0.0, -1.0]),
             ("threshold", &[0.0, -1.0]),
             ("epsilon", &[0.0, -1.0]),
             ("rounds", &[0.0, 1.5, 1e6]),

@@ -305,6 +305,7 @@ fn nonsense_is_refused_by_name() {
             ("examples", &[1.0, 2.5]),
             ("instances", &[0.0, 1.5]),
             ("copy", &[-1.0, 0.5]),
+            ("start", &[0.0, 1.5, 4.0]),
             ("largest-factor", &[0.0, -1.0]),
             ("step-size", &[0.0, -1.0]),
             ("most-steps", &[0.0, 1.5]),

@@ -357,6 +357,7 @@ fn values_without_sense_are_refused() {
         ("step-size", &[0.0, -0.5]),
         ("fractional-bits", &[-1.0, 1.5, 16.0]),
         ("steps", &[0.0, 1.5]),
+        ("steps-per-iteration", &[0.0, 1.5, 1001.0]),
         ("relative-spacing", &[0.0, 1.0]),
         ("hidden-width", counts),
         ("epochs", counts),

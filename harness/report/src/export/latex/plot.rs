@@ -20,6 +20,8 @@ const HOLLOW_MARKS: [&str; 7] = [
 const DASHES: [&str; 3] = ["dashed", "dotted", "dashdotted"];
 const MARKS_PER_CURVE: usize = 8;
 const PANELS_PER_FLOAT: usize = 6;
+/// A legend's entry stays on one line if its name has at most this many characters, which fit into a narrow column.
+const LONGEST_UNBROKEN_NAME: usize = 40;
 /// Curves are thinned to about this many points per float, which keeps TeX within its memory.
 const POINTS_PER_FLOAT: usize = 6_000;
 
@@ -266,6 +268,11 @@ fn legend<'a>(plot: &Plot, curves: impl Iterator<Item = &'a Curve>, has_publishe
             (_, Some(index)) if !plot.series[index].name.is_empty() => &plot.series[index].name,
             _ => continue,
         };
+        let unbroken = if name.chars().count() <= LONGEST_UNBROKEN_NAME {
+            "\\mbox"
+        } else {
+            ""
+        };
         let name = match (plot.weight(series), escape_with_code_spans(name)) {
             (Weight::Emphasised, name) => format!("\\textbf{{{name}}}"),
             (_, name) => name,
@@ -273,8 +280,8 @@ fn legend<'a>(plot: &Plot, curves: impl Iterator<Item = &'a Curve>, has_publishe
 
         let _ = writeln!(
             source,
-            "\\tikz[baseline=-0.6ex]\\draw[{}, mark indices=2] plot coordinates \
-             {{(0,0) (0.3,0) (0.6,0)}};~{name}\\qquad",
+            "{unbroken}{{\\tikz[baseline=-0.6ex]\\draw[{}, mark indices=2] plot coordinates \
+             {{(0,0) (0.3,0) (0.6,0)}};~{name}}}\\qquad",
             style(plot, series, overlay, false),
         );
     }

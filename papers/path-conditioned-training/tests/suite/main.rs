@@ -309,6 +309,7 @@ fn nonsense_is_refused_by_name() {
             ("largest-factor", &[0.0, -1.0]),
             ("step-size", &[0.0, -1.0]),
             ("most-steps", &[0.0, 1.5]),
+            ("steps", &[0.0, 1.5]),
             ("last-loss", &[0.0, 1.0]),
             ("networks", &[0.0, 1.5]),
             ("hidden-layers", &[0.0, 1.5, 101.0]),

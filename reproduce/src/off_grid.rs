@@ -123,4 +123,10 @@ const IDENTICAL: &[Identical] = &[
         values: &["coarse", "fine"],
         reason: "The fine grid contains the coarse one, which has the best step size of short runs.",
     },
+    Identical {
+        experiment: "swalp/table-4",
+        axis: "method",
+        values: &["sgd", "swa"],
+        reason: "It records only error rates, which averaging does not change on the few generated images.",
+    },
 ];
